@@ -36,6 +36,13 @@ impl Input {
         fits
     }
 
+    /// Puts a text on its own line before the current one. The cursor keeps its place.
+    pub(super) fn prepend_line(&mut self, line: &str) {
+        let separator = if self.text.is_empty() { "" } else { "\n" };
+        self.text = format!("{line}{separator}{}", self.text);
+        self.at += line.len() + separator.len();
+    }
+
     /// Inserts a character at the cursor, unless the message would become too long.
     pub(super) fn push(&mut self, character: char) {
         self.insert(character.encode_utf8(&mut [0; 4]));

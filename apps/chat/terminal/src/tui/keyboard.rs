@@ -1,5 +1,6 @@
 //! Handles key, paste and focus events.
 
+use super::command_results::TypedCommand;
 use super::state::{Notice, State};
 use outvote_chat::view::MessageId;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEventKind, KeyModifiers};
@@ -16,8 +17,8 @@ pub(super) enum Action {
     ShowRoom(String),
     /// Create a room with this name.
     Create(String),
-    /// Run a slash command, given without its `/`.
-    RunCommand(String),
+    /// Run a slash command.
+    RunCommand(TypedCommand),
     /// Send a message.
     Send {
         /// Identifies the message in the outbox until its outcome is known.
@@ -65,9 +66,13 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
         // Alt-Enter and Ctrl-J insert a line break, as in most programs.
         KeyCode::Enter if key.modifiers.contains(KeyModifiers::ALT) => state.input.push('\n'),
         KeyCode::Char('j') if with_control => state.input.push('\n'),
+        KeyCode::Enter if state.opening.is_some() => {
+            let text = "not sent, because the new room is not open yet. Press Enter again once it is";
+            state.notice = Some(Notice { text: text.into(), is_error: true });
+        }
         KeyCode::Enter if state.input.text().starts_with(QUOTE) => return quote(state),
         KeyCode::Enter if is_command(state.input.text()) => {
-            return Some(Action::RunCommand(state.input.take().split_off(1)));
+            return Some(Action::RunCommand(state.take_command()));
         }
         KeyCode::Enter if state.has_no_room() => return state.take_room_name().map(Action::Create),
         KeyCode::Enter => {
@@ -91,11 +96,11 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
     None
 }
 
-/// Returns true if the input is a slash command: `/` followed by a word. A path such as
-/// `/etc/hosts` is an ordinary message.
+/// Returns true if the input is a slash command: `/` followed by a word, and perhaps by more lines.
+/// A path such as `/etc/hosts` is an ordinary message.
 fn is_command(input: &str) -> bool {
-    let word = input.strip_prefix('/').and_then(|line| line.split_whitespace().next());
-    !input.contains('\n') && word.is_some_and(|word| !word.contains('/')) || input == "/"
+    let line = input.trim_start().strip_prefix('/');
+    line.is_some_and(|line| line.split_whitespace().next().is_none_or(|word| !word.contains('/')))
 }
 
 /// U16: sends the typed text as a reply to the last waiting message of another user.

@@ -4,6 +4,7 @@
 //! using `rows`. `notices` sends notifications while the terminal has no focus, and `worker` talks
 //! to the cluster in the background, with `marks` for read marks and `polls` for results.
 
+mod command_results;
 mod input;
 mod keyboard;
 mod marks;
@@ -170,7 +171,7 @@ async fn event_loop(
                     Some(Action::Quit) => break,
                     Some(Action::ShowRoom(room)) => worker.show_room(room),
                     Some(Action::Create(room)) => worker.create(room),
-                    Some(Action::RunCommand(line)) => worker.run_slash_command(line, state.room.clone(), state.title()),
+                    Some(Action::RunCommand(command)) => worker.run_slash_command(command, state.title()),
                     Some(Action::Send { id, room, text, quoted }) => worker.send(id, room, text, quoted),
                     None => {}
                 }

@@ -18,22 +18,32 @@ const ALIASES: [(&str, &str); 3] = [(FILE, "send"), ("save", "fetch"), ("dm", "d
 /// Commands that are unavailable as slash commands, because they do not fit on one line or the
 /// screen already shows their output.
 const SHELL_ONLY: [&str; 8] = ["register", "devices", "recover", "history", "tail", "import", "tui", "help"];
+/// The words that show the help.
+const HELP: [&str; 3] = ["", "help", "?"];
 /// Commands whose room argument is not the room on screen.
 const ABOUT_OTHER_ROOMS: [&str; 2] = ["create", "join"];
 
-/// A parsed slash command.
-pub(super) struct SlashCommand {
-    pub(super) command: Command,
-    /// True if the interface should switch to the room in the command's result.
-    pub(super) is_entering: bool,
+/// Returns true if the interface switches to the room in this command's result.
+pub(super) fn is_entering(line: &str) -> bool {
+    let name = resolve_alias(first_word(line).0);
+    name == "direct" || ABOUT_OTHER_ROOMS.contains(&name)
+}
+
+/// Returns true if the line only asks for help.
+pub(super) fn is_help(line: &str) -> bool {
+    HELP.contains(&first_word(line).0)
+}
+
+fn first_word(line: &str) -> (&str, &str) {
+    line.split_once(char::is_whitespace).unwrap_or((line, ""))
 }
 
 /// Parses the text after the `/`.
 ///
 /// # Errors
 /// Returns the command's usage, or the list of commands, if the text is not a valid command.
-pub(super) fn read(line: &str, room: Option<&str>) -> Result<SlashCommand, String> {
-    let (typed, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
+pub(super) fn read(line: &str, room: Option<&str>) -> Result<Command, String> {
+    let (typed, rest) = first_word(line);
     let name = resolve_alias(typed);
     let grammar = Command::augment_subcommands(clap::Command::new("/").no_binary_name(true));
     // `tui` cannot be run from here, but `/help tui` describes it.
@@ -61,8 +71,7 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<SlashCommand, Strin
     command_line.extend(arguments);
     let usage_error = |_| help_text(subcommand);
     let matches = grammar.clone().try_get_matches_from(command_line).map_err(usage_error)?;
-    let command = Command::from_arg_matches(&matches).map_err(usage_error)?;
-    Ok(SlashCommand { command, is_entering: name == "direct" || ABOUT_OTHER_ROOMS.contains(&name) })
+    Command::from_arg_matches(&matches).map_err(usage_error)
 }
 
 /// Resolves an alias to its command's name.
@@ -126,7 +135,7 @@ fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
         return format!("{QUOTE_USAGE}: Replies to another user's last message that is not confirmed yet");
     }
     let head = match typed {
-        "" | "help" | "?" => match about.trim_start_matches('/') {
+        _ if HELP.contains(&typed) => match about.trim_start_matches('/') {
             FILE => return format!("{FILE_USAGE}: Sends a file or picture of up to 100 MiB"),
             about => match grammar.find_subcommand(resolve_alias(about)) {
                 Some(command) => return help_text(command),

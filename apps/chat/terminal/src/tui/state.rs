@@ -1,5 +1,6 @@
 //! The state of the full-screen interface.
 
+use super::command_results::TypedCommand;
 use super::input::Input;
 use super::unconfirmed::Unconfirmed;
 use super::worker::Update;
@@ -63,6 +64,8 @@ pub(super) struct State {
     pub(super) outbox: Outbox,
     pub(super) status: ClusterStatus,
     pub(super) input: Input,
+    /// The command whose room is not open yet. Until it is, the input is not sent anywhere.
+    pub(super) opening: Option<TypedCommand>,
     /// The drafts of the rooms that are not on screen.
     drafts: BTreeMap<String, Input>,
     /// Whether the terminal has the focus. `None` if it does not report focus, as with tmux by
@@ -113,6 +116,7 @@ impl State {
             outbox: Outbox::default(),
             status: ClusterStatus::default(),
             input: Input::default(),
+            opening: None,
             drafts: BTreeMap::new(),
             has_focus: None,
             typed_at: None,
@@ -147,7 +151,8 @@ impl State {
                     // Clear the error here, because without a room no entries will arrive to clear
                     // it.
                     self.poll_error = None;
-                    return self.neighbour(0).inspect(|first| self.enter(first));
+                    let first = self.neighbour(0).filter(|_| self.opening.is_none());
+                    return first.inspect(|first| self.enter(first));
                 }
                 self.mark_read();
             }
@@ -190,21 +195,8 @@ impl State {
                 self.remove_delivered();
             }
             Update::PollError(poll_error) => self.poll_error = Some(poll_error),
-            Update::Note { mut text, is_error, room, link } => {
-                if link.is_some() {
-                    text.push_str("\nPress Esc to quit and print the link, so that you can copy it");
-                }
-                // The answer may arrive in the middle of the next sentence, which is meant for the
-                // room that is on the screen.
-                let is_typing = self.room.is_some() && !self.input.text().is_empty();
-                if is_typing && room.is_some() && room != self.room {
-                    text.push_str("\nYou are typing, so the room was not changed. Press Tab to change it");
-                }
-                self.notice = Some(Notice { text, is_error });
-                self.link = link.or(self.link.take());
-                let room = room.filter(|_| !is_typing);
-                return room.inspect(|room| self.enter(room));
-            }
+            Update::Note { text, is_error } => self.notice = Some(Notice { text, is_error }),
+            Update::Command { command, text, result } => return self.finish_command(&command, text, result),
         }
         None
     }
@@ -319,6 +311,7 @@ impl State {
 
     /// Switches to another room.
     pub(super) fn enter(&mut self, room: &str) {
+        self.opening = None;
         if self.room.as_deref() != Some(room) {
             self.timeline = Timeline::default();
             self.polls.clear();
@@ -337,9 +330,15 @@ impl State {
     /// Restores drafts from an earlier session or from another device.
     pub(super) fn take_drafts(&mut self, drafts: BTreeMap<String, String>) {
         for (room, text) in drafts {
-            let is_shown = self.room.as_ref() == Some(&room);
-            let input = if is_shown { &mut self.input } else { self.drafts.entry(room).or_default() };
-            input.insert(&text);
+            self.input_of(Some(&room)).insert(&text);
+        }
+    }
+
+    /// Returns the draft of a room, which is the text field if the room is on screen.
+    pub(super) fn input_of(&mut self, room: Option<&str>) -> &mut Input {
+        match room {
+            Some(room) if self.room.as_deref() != Some(room) => self.drafts.entry(room.into()).or_default(),
+            _ => &mut self.input,
         }
     }
 

@@ -1,6 +1,7 @@
 //! The interface's background tasks, which poll the current room, the room list and the replicas'
 //! status, and send messages.
 
+use super::command_results::{CommandResult, TypedCommand};
 use super::marks::follow_marks;
 use super::polls::DuePolls;
 use super::slash_commands;
@@ -78,28 +79,33 @@ pub(super) enum Update {
     },
     /// An error from polling, which is shown until polling succeeds again.
     PollError(String),
-    /// The result of a slash command, or another note for the user.
+    /// A note for the user.
     Note {
         /// The text to display.
         text: String,
-        /// True if the command failed.
+        /// True if the note reports a failure.
         is_error: bool,
-        /// The room to switch to, if any.
-        room: Option<String>,
-        /// The invitation link that the command created, if any.
-        link: Option<String>,
+    },
+    /// A slash command has ended.
+    Command {
+        /// The command as it was entered.
+        command: TypedCommand,
+        /// Its output, or the reason for its failure.
+        text: String,
+        /// The way in which it has ended.
+        result: CommandResult,
     },
 }
 
 impl Update {
     /// Creates an update that reports a failure.
     fn refused(error: impl ToString) -> Self {
-        Self::Note { text: error.to_string(), is_error: true, room: None, link: None }
+        Self::Note { text: error.to_string(), is_error: true }
     }
 
     /// Creates an update with an informational note.
     pub(super) fn note(text: impl Into<String>) -> Self {
-        Self::Note { text: text.into(), is_error: false, room: None, link: None }
+        Self::Note { text: text.into(), is_error: false }
     }
 }
 
@@ -197,31 +203,32 @@ impl Worker {
         });
     }
 
-    /// Runs a slash command. `room` and `title` are those of the room on screen.
-    pub(super) fn run_slash_command(&self, line: String, room: Option<String>, title: Option<String>) {
+    /// Runs a slash command. `title` is that of the room on screen.
+    pub(super) fn run_slash_command(&self, command: TypedCommand, title: Option<String>) {
         let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
         tokio::spawn(async move {
             // Replace a direct message room's internal name with its title in the output.
-            let (name, title) = (room.clone().unwrap_or_default(), title.unwrap_or_default());
-            let in_titles = |summary: String| {
-                if name.starts_with('@') { summary.replace(&name, &title) } else { summary }
+            let in_titles = |text: String| match (&command.room, &title) {
+                (Some(room), Some(title)) if room.starts_with('@') => text.replace(room, title),
+                _ => text,
             };
-            let room = room.map(|room| context.room_names().of(&room));
-            let update = match slash_commands::read(&line, room.as_deref()) {
-                Ok(typed) => match typed.command.run(&context).await {
+            let room = command.room.as_ref().map(|room| context.room_names().of(room));
+            let (text, result) = match slash_commands::read(&command.line, room.as_deref()) {
+                Ok(parsed) => match parsed.run(&context).await {
                     Ok(output) => {
-                        let text = |field: &str| output.value[field].as_str().map(String::from);
-                        let (room, link) = (
-                            text("room_id").or_else(|| text("room")).filter(|_| typed.is_entering),
-                            text("link"),
-                        );
-                        Update::Note { text: in_titles(output.text), is_error: false, room, link }
+                        let field = |name: &str| output.value[name].as_str().map(String::from);
+                        let room = field("room_id").or_else(|| field("room"));
+                        let result = CommandResult::Done { room, link: field("link") };
+                        (in_titles(output.text), result)
                     }
-                    Err(failure) => Update::refused(in_titles(failure.to_string())),
+                    Err(failure) if failure.is_pending() => {
+                        (in_titles(failure.to_string()), CommandResult::Pending)
+                    }
+                    Err(failure) => (in_titles(failure.to_string()), CommandResult::Failed),
                 },
-                Err(usage) => Update::note(usage),
+                Err(usage) => (usage, CommandResult::Usage),
             };
-            let _ = updates.send(update).await;
+            let _ = updates.send(Update::Command { command, text, result }).await;
         });
     }
 

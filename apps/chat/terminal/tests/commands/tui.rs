@@ -181,13 +181,15 @@ fn commands(demo: &Demo, terminal: &Terminal) {
     terminal.until_shown("added your reaction to message 0");
     terminal.type_in("/reply 0\r");
     terminal.until_shown("/reply MESSAGE TEXT");
-    terminal.type_in("/help tui\r");
+    // A command that has failed stays in the text field, and Ctrl-U clears it.
+    terminal.until_shown("/reply 0");
+    terminal.type_in("\u{15}/help tui\r");
     terminal.until_shown("Opens a full-screen view");
     terminal.type_in("/dance\r");
     terminal.until_screen("what there is", |shown| {
         shown.contains("there is no command /dance") && shown.contains("/file\u{a0}PATH")
     });
-    terminal.type_in("//not a command\r");
+    terminal.type_in("\u{15}//not a command\r");
     is_last(demo, "/not a command");
     terminal.type_in("/direct ben\r");
     terminal
@@ -371,9 +373,10 @@ fn a_draft_from_an_encrypted_room_never_goes_to_another_room() {
     demo.done(&["chat", "invite", "attic", "ada", "--as", "ben"]);
     let terminal = tui(&demo, Some((30, 140)), &["--as", "ada", "--room", "attic"]);
     terminal.until_shown("attic ─ end-to-end encrypted");
-    // Neither a command that finishes late nor an arrow key leaves the room.
-    terminal.type_in("/direct ben\rthe key\u{1b}[A lies");
-    terminal.until_shown("the room was not changed");
+    // An arrow key does not leave the room.
+    demo.done(&["chat", "direct", "ben", "--as", "ada"]);
+    terminal.type_in("the key\u{1b}[A lies");
+    terminal.until_shown("the key lies");
     demo.done(&["chat", "remove", "attic", "ada", "--as", "ben"]);
     terminal.until_screen("a list without the room", |shown| !shown.contains("\u{2502}attic"));
     terminal.type_in(" under the stone\r");
