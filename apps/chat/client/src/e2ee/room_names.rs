@@ -134,6 +134,15 @@ impl Device {
         {
             return Ok(Some(room));
         }
+        // Otherwise anybody could create a public room that catches mistyped private messages.
+        if let Some(similar) = self.keyring.similar_room(typed, |_| unencrypted.is_none()) {
+            return Err(Error::invalid_input(format!(
+                "{typed} is easily confused with your encrypted room {}. Use that name, or use \
+                 {typed}{UNENCRYPTED_SUFFIX} for a room that is not encrypted",
+                escape_name(&similar),
+                typed = escape_name(typed)
+            )));
+        }
         for room in [typed].into_iter().chain(unencrypted) {
             match self.reader.query(&ChatQuestion::Room { room: room.into() }).await {
                 Ok((ChatAnswer::Room { room: view }, _)) if view.room == room => {

@@ -6,6 +6,7 @@ use super::keyring::{Keyring, KeyringData, RoomRecord};
 use crate::error::Error;
 use outvote_chat_core::sealed::{TitleEntry, is_random_name, primitives};
 use outvote_chat_core::terminal::escape_name;
+use outvote_chat_core::view::skeleton;
 use outvote_chat_core::{Title, composed};
 use outvote_types::PublicKey;
 use serde_json::Value;
@@ -49,9 +50,11 @@ impl RoomNames {
     /// Returns an ID for a room that never resolves to another room. Anybody can create a room that
     /// is named like an encrypted room or like `@NAME`, and a program that passed that name back
     /// would read or write the private conversation instead.
-    pub(crate) fn unambiguous_id(&self, room: &str) -> String {
+    pub fn unambiguous_id(&self, room: &str) -> String {
         let looks_like_user = room.starts_with('@') && !is_direct(room);
-        if looks_like_user || self.room(room).is_some_and(|other| other != room) {
+        let looks_like_title =
+            self.0.values().any(|name| is_similar(name, room)) && !self.0.contains_key(room);
+        if looks_like_user || looks_like_title || self.room(room).is_some_and(|other| other != room) {
             format!("{room}{UNENCRYPTED_SUFFIX}")
         } else {
             room.into()
@@ -99,7 +102,23 @@ impl Keyring {
         // The room may have been created again under another ID.
         let named = self.named_room(typed).filter(|room| !self.room(room, RoomRecord::may_be_lost));
         let is_known = is_known && self.room_names().room(typed).is_none();
+        // A mere invitation to a room with a similar title must not break the user's scripts.
+        let is_known = is_known && self.similar_room(typed, |room| room.is_typed).is_none();
         named.or_else(|| is_known.then(|| typed.into()))
+    }
+
+    /// Returns the local name of an encrypted room whose name or title is easily confused with
+    /// `typed`, among the rooms that pass `filter`.
+    pub(crate) fn similar_room(&self, typed: &str, filter: impl Fn(&RoomRecord) -> bool) -> Option<String> {
+        self.read(|data| {
+            let mut rooms =
+                data.rooms.values().filter(|room| !data.rooms.contains_key(typed) && filter(room));
+            rooms.find_map(|room| {
+                let has_similar_title =
+                    || room.title().is_some_and(|entry| is_similar(&entry.title.title, typed));
+                room.name.clone().filter(|name| is_similar(name, typed) || has_similar_title())
+            })
+        })
     }
 
     /// Returns the room with this local name, and marks the name as used so that it stays fixed.
@@ -174,6 +193,13 @@ impl Keyring {
     pub(crate) fn record_public(&self, room: &str) {
         let _ = self.update(|data| data.public.insert(room.into()));
     }
+}
+
+/// Returns true for two different names that differ only in case, accents, look-alike letters or
+/// the separators between their words.
+fn is_similar(name: &str, other: &str) -> bool {
+    let reduced = |name: &str| skeleton(name).replace([' ', '-', '_'], "");
+    name != other && reduced(name) == reduced(other)
 }
 
 pub(crate) fn is_plain_title(title: &str) -> bool {

@@ -212,7 +212,7 @@ impl Worker {
                 (Some(room), Some(title)) if room.starts_with('@') => text.replace(room, title),
                 _ => text,
             };
-            let room = command.room.as_ref().map(|room| context.room_names().of(room));
+            let room = command.room.as_ref().map(|room| context.room_names().unambiguous_id(room));
             let (text, result) = match slash_commands::read(&command.line, room.as_deref()) {
                 Ok(parsed) => match parsed.run(&context).await {
                     Ok(output) => {

@@ -168,3 +168,28 @@ fn a_room_is_renamed_part_by_part_and_listed_with_its_title() {
     demo.done(&["chat", "rename", "attic", "--reset"]);
     until_is(&Value::Null, shown);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_public_room_never_catches_a_message_for_an_encrypted_room_with_a_similar_title() {
+    let demo = Demo::start(PROGRAM, &[]);
+    demo.register(&["eve", "ada"]);
+    demo.done(&["chat", "create", "surprise party", "--invite-only"]);
+    demo.done(&["chat", "create", "Surprise party", "--as", "eve"]);
+    let refuse_similar_names = || {
+        for typed in ["Surprise party", "surprise-party", "surpris\u{435} party"] {
+            let refused = demo.run(&["chat", "send", typed, "the cake"]);
+            assert!(
+                refused.code == 2 && refused.err.contains("encrypted room surprise party"),
+                "{refused:?}"
+            );
+        }
+    };
+    refuse_similar_names();
+    demo.done(&["chat", "send", "Surprise party~open", "hello"]);
+    refuse_similar_names();
+    let public = || demo.done(&["chat", "history", "Surprise party", "--as", "eve"]).out;
+    let shown =
+        until("the message is shown", PATIENCE, || Some(public()).filter(|shown| shown.contains("hello")));
+    assert!(!shown.contains("the cake"), "{shown}");
+}
