@@ -9,7 +9,8 @@ use super::pipeline::{Pipeline, RequestResult, cancel_pending};
 use super::retry::RETRY_DELAY;
 use crate::error::{Error, ErrorKind};
 use crate::session::ChatSession;
-use crate::store::{ImportSessionFile, ImportedBlobs};
+use crate::store::{ImportSessionFile, ImportedBlobs, ImportedMessages};
+use outvote_chat_core::ChatAnswer;
 use outvote_chat_core::import::{Envelope, ImportPlan, PlannedBlob, PlannedOperation};
 use outvote_client_dir::ReplicaFile;
 use outvote_client_dir::files;
@@ -24,6 +25,9 @@ use tokio::time::sleep;
 
 /// The error code for creating a room that already exists.
 const ROOM_EXISTS: &str = "room-exists";
+/// The folders in the import's directory that list the posted messages.
+const MESSAGES: &str = "messages";
+const BLOBS: &str = "blobs";
 
 /// Imports messages into a chat. It locks the client directory against other imports.
 ///
@@ -67,8 +71,8 @@ pub struct ImportOutcome {
     pub retries: u64,
     /// The latest block that contains an operation of this import.
     pub last_block: Sequence,
-    /// The result of the latest message that was posted.
-    pub(super) last_posted: Option<Answer>,
+    /// The list to which each posted message is added while the import runs.
+    list: Option<ImportedMessages>,
 }
 
 impl<'a> Importer<'a> {
@@ -114,21 +118,32 @@ impl<'a> Importer<'a> {
         self.file.remove().map(|()| true)
     }
 
-    /// Removes from `plan` the large files that an import from this directory has posted in `room`,
+    /// Removes from `plan` the messages that an import from this directory has posted in `room`,
     /// and that were deleted since. `deleted` has the index and commit time of each deleted
     /// message, and loses those that were recognised.
-    pub fn skip_deleted_blobs(
+    ///
+    /// # Errors
+    /// Fails if the list of imported messages cannot be read.
+    pub fn skip_deleted(
         session: &ChatSession,
         room: &str,
         deleted: &mut BTreeSet<(u64, u64)>,
         plan: &mut ImportPlan,
-    ) {
-        let imported = imported_blobs(session);
-        for (origin, blob) in plan.blobs().clone() {
-            if imported.places(room, &blob).iter().any(|place| deleted.remove(place)) {
-                plan.leave_out_blob(origin);
+    ) -> Result<(), Error> {
+        let mut places = BTreeMap::<Digest, Vec<_>>::new();
+        for (place, digest) in ImportedMessages::read(&records(session, MESSAGES), room)? {
+            if deleted.contains(&place) {
+                places.entry(digest).or_default().push(place);
             }
         }
+        let imported_blobs = ImportedBlobs(records(session, BLOBS));
+        for (origin, blob) in plan.blobs() {
+            places.entry(origin.digest).or_default().extend(imported_blobs.places(room, blob));
+        }
+        plan.leave_out_if(|origin| {
+            places.get(&origin.digest).is_some_and(|places| places.iter().any(|place| deleted.remove(place)))
+        });
+        Ok(())
     }
 
     /// Sends the operations of `plan` in order, after the user's queued messages. `room`
@@ -154,7 +169,8 @@ impl<'a> Importer<'a> {
         }
         self.cancel_interrupted(room).await?;
         let pipeline = Pipeline::open(session, self.file.create()?, signers).await?;
-        let mut outcome = ImportOutcome { session: pipeline.session_key(), ..ImportOutcome::default() };
+        let list = Some(ImportedMessages::open(&records(session, MESSAGES), room)?);
+        let mut outcome = ImportOutcome { session: pipeline.session_key(), list, ..ImportOutcome::default() };
         let mode = if session.is_encrypted(room) { ImportMode::Encrypted } else { mode };
         let reservation = self.file.0.with_file_name("reservation");
         let blobs = BlobSender { pipeline: &pipeline, room, mode, paths: &self.paths, reservation };
@@ -177,12 +193,12 @@ impl<'a> Importer<'a> {
             }
             done += size;
         }
-        self.file.remove().map(|()| outcome)
+        self.file.remove().map(|()| ImportOutcome { list: None, ..outcome })
     }
 }
 
-pub(super) fn imported_blobs(session: &ChatSession) -> ImportedBlobs {
-    ImportedBlobs(session.dir.path().join(ReplicaFile::ClientImport).join("blobs"))
+fn records(session: &ChatSession, folder: &str) -> PathBuf {
+    session.dir.path().join(ReplicaFile::ClientImport).join(folder)
 }
 
 /// A part of an import, which must be finished before the next one starts.
@@ -277,7 +293,7 @@ async fn send_unencrypted(
                     .operations
                     .iter()
                     .zip(answers)
-                    .for_each(|(planned, answer)| outcome.count(planned, answer));
+                    .try_for_each(|(planned, answer)| outcome.count(planned, answer))?;
                 (done, operations_done) = (done + 1, operations_done + oldest.operations.len());
             }
         }
@@ -300,7 +316,9 @@ async fn send_encrypted(
         match outcome.finish(pipeline.wait(pipeline.start(envelope)).await?, size) {
             None => sleep(RETRY_DELAY).await,
             Some(answers) => {
-                batch.remove_finished(answers).for_each(|(planned, answer)| outcome.count(&planned, answer));
+                batch
+                    .remove_finished(answers)
+                    .try_for_each(|(planned, answer)| outcome.count(&planned, answer))?;
             }
         }
     }
@@ -328,13 +346,19 @@ impl ImportOutcome {
         Some(answers)
     }
 
-    pub(super) fn count(&mut self, planned: &PlannedOperation, answer: Answer) {
+    /// Counts an operation's result, and records where it has posted its message.
+    pub(super) fn count(&mut self, planned: &PlannedOperation, answer: Answer) -> Result<(), Error> {
+        if let (Some(origin), Some(list), Ok(ChatAnswer::Posted { index, time_us, .. })) =
+            (planned.origin, &mut self.list, ChatAnswer::parse(&answer))
+        {
+            list.add((index, time_us), origin.digest)?;
+        }
         match answer {
-            Answer::Done(_) if planned.origin.is_none() => {}
-            Answer::Done(_) => (self.posted, self.last_posted) = (self.posted + 1, Some(answer)),
+            Answer::Done(_) => self.posted += u64::from(planned.origin.is_some()),
             // An interrupted import has registered this nick.
             Answer::Refused { code, .. } if code == "already-registered" => {}
             Answer::Refused { code, .. } => *self.rejected.entry(code).or_default() += 1,
         }
+        Ok(())
     }
 }

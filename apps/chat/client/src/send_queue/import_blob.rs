@@ -2,7 +2,7 @@
 //!
 //! The requests belong to the import's session, so a later run can cancel them like all others.
 
-use super::import::{ImportMode, ImportOutcome, imported_blobs, send_envelopes};
+use super::import::{ImportMode, ImportOutcome, send_envelopes};
 use super::pipeline::Pipeline;
 use super::retry::RETRY_DELAY;
 use crate::error::Error;
@@ -63,7 +63,7 @@ impl BlobSender<'_> {
                 BlobId::new(Sequence(sequence), position, digest)
             }
             (_, rejection @ Answer::Refused { .. }) => {
-                outcome.count(&planned, rejection);
+                outcome.count(&planned, rejection)?;
                 self.forget_reservation();
                 return Ok(());
             }
@@ -93,12 +93,7 @@ impl BlobSender<'_> {
             return self.release(outcome).await;
         }
         self.forget_reservation();
-        match outcome.last_posted.as_ref().map(ChatAnswer::parse) {
-            Some(Ok(ChatAnswer::Posted { index, time_us, .. })) => {
-                imported_blobs(self.pipeline.chat).add(self.room, &blob, (index, time_us))
-            }
-            _ => Err(unexpected_response()),
-        }
+        Ok(())
     }
 
     /// Frees the storage of a blob that this import or an interrupted one did not post.

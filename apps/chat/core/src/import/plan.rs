@@ -6,7 +6,7 @@ use super::stamp::stamped;
 use crate::formats::{Access, Attachment, ChatOperation, Content, MAX_SEALED_FILE_BYTES, Nick, PIECE_BYTES};
 use outvote_crypto::{Sign, sign_author};
 use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
-use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, PublicKey, WallTime};
+use outvote_types::{Blob, BoundedVec, Digest, Domain, Nonce, Operation, PublicKey, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -19,13 +19,15 @@ const OPERATION_BYTES: usize = 128;
 /// quota (G19), which leaves room for padding.
 const INLINE_BYTES_MAX: usize = 16 << 20;
 
-/// The location of a message in the imported files.
+/// Identifies a message in the imported files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Origin {
     /// The index of the file, in the order in which files were added to the plan.
     pub file: usize,
     /// The line number in that file, counting from 1.
     pub line: u64,
+    /// The digest of the message's time and text, by which a later import recognises it.
+    pub digest: Digest,
 }
 
 /// An unsigned operation of an import, and the user who must sign it.
@@ -162,10 +164,20 @@ impl ImportPlan {
         }
     }
 
-    /// Removes one of the [messages that have a blob](Self::blobs).
-    pub fn leave_out_blob(&mut self, origin: Origin) {
-        if self.blobs.remove(&origin).is_some() {
-            self.posts.retain(|planned| planned.origin != Some(origin));
+    /// Removes the messages for which `is_left_out` returns true, together with their files. It is
+    /// called once for each message, in order.
+    pub fn leave_out_if(&mut self, mut is_left_out: impl FnMut(Origin) -> bool) {
+        // A file's pieces precede its message.
+        let mut pieces = Vec::new();
+        for planned in std::mem::take(&mut self.posts) {
+            match planned.origin {
+                None => pieces.push(planned),
+                Some(origin) if is_left_out(origin) => {
+                    pieces.clear();
+                    self.blobs.remove(&origin);
+                }
+                Some(_) => self.posts.extend(pieces.drain(..).chain([planned])),
+            }
         }
     }
 
@@ -202,12 +214,13 @@ impl ImportPlan {
                 _ => (nick, None),
             };
             self.introduce(&nick);
+            let origin = Origin { file, line, digest: Digest::of_canonical(&(time.to_string(), &text)) };
             let original_time = time.as_wall();
             let content = match (original_time, sent) {
                 (Some(time), Some(sent)) if self.needs_blob(&sent) => {
                     let sender = named.as_ref().map(|nick| nick.0.clone());
                     let blob = PlannedBlob { file: sent, original_time: time, sender };
-                    self.blobs.insert(Origin { file, line }, blob);
+                    self.blobs.insert(origin, blob);
                     Some(Content::Text { text: text.clone(), reply: None, original_time })
                 }
                 (Some(_), Some(sent)) => {
@@ -224,7 +237,7 @@ impl ImportPlan {
                 Some(content) => ChatOperation::PostContent { room, notify: BoundedVec::default(), content },
                 None => ChatOperation::Post { room, text: stamped(time, text) },
             };
-            self.posts.push(PlannedOperation { nick, operation, origin: Some(Origin { file, line }) });
+            self.posts.push(PlannedOperation { nick, operation, origin: Some(origin) });
         }
     }
 

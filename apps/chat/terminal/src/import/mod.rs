@@ -282,7 +282,7 @@ impl Import {
             summary.owner = is_new_room.then(|| name.clone());
             summary.owner.iter().filter(|_| !is_encrypted).for_each(|owner| plan.open_room(owner));
             new.into_iter().for_each(|messages| plan.add_file(messages));
-            let deleted = deleted.skip_blobs(context, &self.room, &mut plan);
+            let deleted = deleted.skip_recorded(context, &self.room, &mut plan)?;
             if is_encrypted {
                 room::note_deleted(deleted.len());
             } else {
@@ -312,7 +312,7 @@ impl Import {
                 messages.into_iter().map(|message| Message { nick: known_as(message.nick), ..message }),
             );
         }
-        deleted.skip_blobs(context, &self.room, &mut plan);
+        deleted.skip_recorded(context, &self.room, &mut plan)?;
         summary.add_plan(&plan, &names);
         Ok(Planned { plan, names, summary, inviter: importer.filter(|_| is_private_room) })
     }

@@ -43,16 +43,16 @@ pub(super) struct Deleted {
 }
 
 impl Deleted {
-    /// Removes the deleted large files from the plan, and returns the block and position of the
-    /// importer's other deleted messages.
-    pub(super) fn skip_blobs(
+    /// Removes from the plan the deleted messages that this directory has imported, and returns the
+    /// block and position of the importer's other deleted messages.
+    pub(super) fn skip_recorded(
         mut self,
         session: &ChatSession,
         room: &str,
         plan: &mut ImportPlan,
-    ) -> Vec<(Sequence, u32)> {
-        Importer::skip_deleted_blobs(session, room, &mut self.all, plan);
-        self.all.iter().filter_map(|message| self.own.get(message).copied()).collect()
+    ) -> Result<Vec<(Sequence, u32)>, CommandError> {
+        Importer::skip_deleted(session, room, &mut self.all, plan)?;
+        Ok(self.all.iter().filter_map(|message| self.own.get(message).copied()).collect())
     }
 }
 

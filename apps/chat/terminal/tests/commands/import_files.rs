@@ -82,9 +82,8 @@ fn large_and_empty_files_are_imported_once_and_in_order() {
             }
             demo.done(&["chat", "delete", room, &index]);
         }
-        // Only the small file of the encrypted room cannot be recognised after its deletion.
         let again = demo.json(&["chat", "import", "kept", "--room", room, flag, "--dry-run"]);
-        assert_eq!(again["new"], u64::from(room == "hut"), "{again}");
+        assert_eq!(again["new"], 0, "{again}");
     }
     until_is(&0, || used_bytes(&demo));
 }

@@ -54,7 +54,20 @@ fn private_conversations_are_imported_whole_and_stay_private() {
     files_that_are_not_fully_understood_are_refused(&demo);
     flags_and_direction_marks_survive_a_transcript(&demo);
     telegram_senders_with_one_name_stay_apart(&demo);
+    a_deleted_message_stays_deleted(&demo);
     replicas_learn_neither_the_title_nor_the_subject_of_a_reply(&demo);
+}
+
+fn a_deleted_message_stays_deleted(demo: &Demo) {
+    write(demo, "family.txt", WHATSAPP);
+    import(demo, &["family.txt", "--room", "family"]);
+    let index = demo.json(&["chat", "history", "family"])["messages"][0]["index"].to_string();
+    demo.done(&["chat", "delete", "family", &index]);
+    // The same text on another day is a new message.
+    write(demo, "family.txt", &format!("{WHATSAPP}21.12.26, 20:01 - Rose Oak: who comes?\n"));
+    for posted in [1, 0] {
+        assert_eq!(import(demo, &["family.txt", "--room", "family"])["posted"], posted);
+    }
 }
 
 fn telegram_senders_with_one_name_stay_apart(demo: &Demo) {
