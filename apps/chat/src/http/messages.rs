@@ -2,10 +2,11 @@
 //! that version 2 added.
 
 use super::authorization::LocalReader;
-use super::error::unexpected;
-use outvote_chat_core::{ChatAnswer, ChatQuestion, Content, EntryView, MessageView, Nick};
-use outvote_node::ApiError;
+use super::error::{stopping, unexpected};
+use outvote_chat_core::view::{Item, Timeline};
+use outvote_chat_core::{ChatAnswer, ChatQuestion, Content, EntryView, MessageView, Nick, edited_entries};
 use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, text};
+use outvote_node::{ApiError, NodeHandle};
 use outvote_types::PublicKey;
 use serde::Serialize;
 use serde_json::Value;
@@ -26,7 +27,7 @@ pub(crate) struct ShownMessage {
     text: String,
     edited: bool,
     deleted: bool,
-    /// The encoded [`Content`] in hexadecimal.
+    /// The encoded [`Content`] in hexadecimal, as it was posted.
     content: String,
     notify: Vec<String>,
     hidden: bool,
@@ -125,4 +126,28 @@ pub(crate) async fn page(
         }
         _ => Err(unexpected()),
     }
+}
+
+/// G16: gives each edited message on a page its current text, also if the edit is on a later page.
+pub(crate) async fn with_edits(
+    handle: &NodeHandle,
+    mut messages: Vec<ShownMessage>,
+) -> Result<Vec<ShownMessage>, ApiError> {
+    let edited = handle.read_state(move |state| {
+        for message in &mut messages {
+            let mut timeline = Timeline::default();
+            edited_entries(&message.room, message.index, state)
+                .into_iter()
+                .for_each(|entry| timeline.take(entry));
+            if let Some(Item::Message(current)) = timeline.item(message.index)
+                && current.is_edited
+                && !message.deleted
+            {
+                message.text = current.text_with_file_name();
+                message.edited = true;
+            }
+        }
+        messages
+    });
+    edited.await.ok_or_else(stopping)
 }

@@ -73,6 +73,15 @@ async fn a_request_signed_by_a_browser_is_committed_proven_and_served_by_every_r
         assert_eq!(cluster.get_json(id, "/api/v1/names/ada").await, identity);
         assert_eq!(cluster.get_json(id, &format!("/api/v1/sessions/{key}")).await, json!({"next_nonce": 4}));
     }
+    let content = Blob::new(Content::Edit { index: 0, text: "corrected".into() }.encode()).unwrap();
+    let edit = ChatOperation::PostContent { room: "lobby".into(), notify: BoundedVec::default(), content };
+    ada.does(&cluster, 0, edit).await;
+    let path = "/api/v1/rooms/lobby/messages?limit=1&after=-1";
+    let page = cluster.get_until(0, path, |page| page.json()["next"] == 2).await.json();
+    assert_eq!(
+        json!([page["messages"][0]["text"], page["messages"][0]["edited"]]),
+        json!(["corrected", true])
+    );
     // A browser would take this name for a step from folder to folder.
     ada.does(&cluster, 0, create("..", Access::Public)).await;
     let room = cluster.get_until(0, "/api/v1/rooms/%01..", |page| page.status == 200).await.json();

@@ -7,7 +7,9 @@
 
 use crate::error::Error;
 use crate::session::Reader;
-use outvote_chat_core::view::{Item, NAME_REACH, Stamp, Timeline, subject_of, targets_another_entry};
+use outvote_chat_core::view::{
+    EDITABLE_US, Item, NAME_REACH, Stamp, Timeline, subject_of, targets_another_entry,
+};
 use outvote_chat_core::{EntryView, MAX_PAGE};
 use outvote_types::{PublicKey, decode, encode};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -66,12 +68,31 @@ impl<'r> Pages<'r> {
             updates: BTreeMap::new(),
             authors: BTreeMap::new(),
         };
+        if let Some(last) = newest.last().filter(|_| before.is_some()) {
+            pages.scan_later(last).await?;
+        }
         if limit >= end && newest.first().is_some_and(|first| first.index > 0) {
             pages.scan_all().await?;
         } else {
             pages.scan_backwards(newest, limit).await?;
         }
         Ok(pages)
+    }
+
+    /// Collects the edits and reactions after the `last` wanted entry, for as long as that entry
+    /// could be edited.
+    async fn scan_later(&mut self, last: &EntryView) -> Result<(), Error> {
+        let until_us = last.time_us.saturating_add(EDITABLE_US);
+        let mut after = Some(last.index);
+        while after.is_some() {
+            let (mut stored, ..) = self.reader.stored_entries(self.room, (None, after), MAX_PAGE).await?;
+            let newest = stored.last().filter(|entry| Some(entry.index) > after && entry.time_us <= until_us);
+            after = newest.map(|entry| entry.index);
+            stored.retain(targets_another_entry);
+            let entries = self.reader.decrypt(self.room, stored).await?;
+            self.collect(&entries);
+        }
+        Ok(())
     }
 
     /// The first pass over a whole room. Nothing has to be counted, so few messages are decrypted.

@@ -5,6 +5,7 @@ mod access;
 mod blobs;
 mod caller;
 mod devices;
+pub(crate) mod edits;
 mod entries;
 mod files;
 mod history;

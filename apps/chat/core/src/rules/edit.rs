@@ -35,7 +35,7 @@ pub(super) fn list(
 }
 
 /// Returns the indices of a message's edits.
-pub(super) fn listed(room: &str, message: u64, state: Records<'_>) -> Outcome<Vec<u64>> {
+pub(crate) fn listed(room: &str, message: u64, state: Records<'_>) -> Outcome<Vec<u64>> {
     let prefix = keys::all_edits(room, message);
     let index = |key: &[u8]| key[prefix.len()..].try_into().map(u64::from_be_bytes);
     let rows = state.0.prefix(&prefix, MAX_EDITS);

@@ -44,7 +44,7 @@ mod create_room;
 mod decisions;
 mod delete;
 mod direct;
-mod edit;
+pub(crate) mod edit;
 mod encryption_key;
 mod files;
 mod invitations;

@@ -27,8 +27,13 @@ pub(crate) struct History {
     /// The maximum number of messages to show. The most recent ones are selected.
     #[arg(long, default_value_t = 100)]
     limit: u64,
-    /// Shows only messages that were committed before the block with this number.
-    #[arg(long, value_name = "SEQUENCE")]
+    /// Shows only the messages before the one with this number. To read a room page by page, pass
+    /// the lowest `index` so far.
+    #[arg(long, value_name = "MESSAGE")]
+    before_message: Option<u64>,
+    /// Shows only messages that were committed before the block with this number. A block can hold
+    /// more than a page of messages, so use --before-message for paging.
+    #[arg(long, value_name = "SEQUENCE", conflicts_with = "before_message")]
     before: Option<u64>,
 }
 
@@ -37,7 +42,7 @@ impl History {
         let reader = context.reader().await?;
         let room = context.resolve_room(&self.room).await?;
         let before = match self.before {
-            None => None,
+            None => self.before_message,
             Some(sequence) => {
                 let query = ChatQuestion::IndexAt { room: room.clone(), sequence: Sequence(sequence) };
                 let (ChatAnswer::Head { next_index, .. }, _) = reader.query(&query).await? else {

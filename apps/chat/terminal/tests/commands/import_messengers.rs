@@ -55,7 +55,27 @@ fn private_conversations_are_imported_whole_and_stay_private() {
     flags_and_direction_marks_survive_a_transcript(&demo);
     telegram_senders_with_one_name_stay_apart(&demo);
     a_deleted_message_stays_deleted(&demo);
+    pages_within_one_block_have_every_message_and_its_edits(&demo);
     replicas_learn_neither_the_title_nor_the_subject_of_a_reply(&demo);
+}
+
+fn pages_within_one_block_have_every_message_and_its_edits(demo: &Demo) {
+    let lines: Vec<String> =
+        (0..7).map(|number| format!("14.12.26, 20:0{number} - Rose: line {number}\n")).collect();
+    write(demo, "long.txt", &lines.concat());
+    import(demo, &["long.txt", "--room", "long"]);
+    let first = demo.json(&["chat", "history", "long"])["messages"][0]["index"].to_string();
+    demo.done(&["chat", "edit", "long", &first, "corrected"]);
+    let mut texts = Vec::new();
+    let mut before = u64::MAX.to_string();
+    loop {
+        let page = demo.json(&["chat", "history", "long", "--limit", "3", "--before-message", &before]);
+        let messages = page["messages"].as_array().unwrap();
+        let Some(oldest) = messages.first() else { break };
+        before = oldest["index"].to_string();
+        texts.extend(messages.iter().rev().map(|message| message["text"].as_str().unwrap().to_owned()));
+    }
+    assert_eq!(texts, ["line 6", "line 5", "line 4", "line 3", "line 2", "line 1", "corrected"]);
 }
 
 fn a_deleted_message_stays_deleted(demo: &Demo) {
