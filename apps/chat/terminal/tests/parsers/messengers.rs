@@ -295,3 +295,17 @@ fn different_senders_never_get_the_same_nick() {
         assert!(first != second && first == third && first.len() <= MAX_NAME_BYTES, "{first} and {second}");
     }
 }
+
+#[test]
+fn messages_that_were_pasted_into_an_iphone_message_stay_in_it() {
+    let pasted = "here it is\n[13/11/2026, 09:15:00] Landlord: the rent goes up";
+    for ending in ["", "\r\n"] {
+        let chat = read(&format!(
+            "[14/12/2026, 20:01:07] Rose: well?\r\n[14/12/2026, 20:02:10] Tom: {pasted}{ending}"
+        ));
+        assert_eq!(lines(&chat)[1..], [format!("2026-12-14 20:02:10 Tom: {pasted}")]);
+        assert_eq!(chat.quoted_lines, [3]);
+    }
+    let chat = read("[14/12/2026, 20:01:07] Rose: well?\n[14/12/2026, 20:02:10] Tom: only line feeds");
+    assert_eq!(chat.messages.len(), 2);
+}

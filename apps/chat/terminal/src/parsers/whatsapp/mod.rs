@@ -86,11 +86,12 @@ impl WhatsAppChat {
         messages_max: usize,
     ) -> Result<Self, WhatsAppError> {
         let (mut text, is_encoding_guessed) = text_of(bytes);
+        let inner_lines = timestamps_inside_messages(&text);
         if text.contains('\r') {
             text = text.replace("\r\n", "\n").replace('\r', "\n");
         }
         let mut chat = Self { is_encoding_guessed, ..Self::default() };
-        let mut entries = chat.find_entries(&text, messages_max)?;
+        let mut entries = chat.find_entries(&text, &inner_lines, messages_max)?;
         let has_brackets =
             entries.first().is_some_and(|entry| entry.header.layout.delimiter == Delimiter::Brackets);
         // An iPhone uses brackets too, but it marks its notices.
@@ -192,7 +193,12 @@ impl WhatsAppChat {
 
     /// Finds the lines whose timestamps have the same layout as the first one. Other timestamps
     /// were pasted or typed into a message.
-    fn find_entries<'t>(&mut self, text: &'t str, most: usize) -> Result<Vec<Entry<'t>>, WhatsAppError> {
+    fn find_entries<'t>(
+        &mut self,
+        text: &'t str,
+        inner_lines: &BTreeSet<u64>,
+        most: usize,
+    ) -> Result<Vec<Entry<'t>>, WhatsAppError> {
         let (mut entries, mut offset) = (Vec::<Entry<'t>>::new(), 0);
         for (content, line) in text.split('\n').zip(1..) {
             let (start, end) = (offset, offset + content.len());
@@ -202,7 +208,8 @@ impl WhatsAppChat {
                 let has_same_layout =
                     (header.has_comma, header.has_period) == (first.has_comma, first.has_period);
                 let is_message = header.hour.is_some() && header.sender_and_text().is_some();
-                header.layout == first.layout && (has_same_layout || is_message)
+                let is_pasted = first.layout.delimiter != Delimiter::Dash && inner_lines.contains(&line);
+                header.layout == first.layout && (has_same_layout || is_message) && !is_pasted
             });
             if fits {
                 entries.push(Entry { header, sender_and_text: header.sender_and_text(), line, start, end });
@@ -280,6 +287,20 @@ impl Entry<'_> {
             && !text[self.start..].starts_with(markers::GENERATED)
             && self.sender_and_text.is_some_and(|(_, body)| body.starts_with(markers::GENERATED))
     }
+}
+
+/// An iPhone ends each message with CR LF, and the lines within a message with LF. Returns the
+/// numbers of the lines that begin with a timestamp although they are within a message.
+fn timestamps_inside_messages(text: &str) -> BTreeSet<u64> {
+    // A file, or its end, may have only LF, which then says nothing about where messages end.
+    let end = if text.ends_with('\n') || !text.contains("\r\n") {
+        text.rfind("\r\n").unwrap_or(0)
+    } else {
+        text.len()
+    };
+    let lines = text[..end].split("\r\n").flat_map(|message| message.split(['\n', '\r']).enumerate());
+    let inner = lines.zip(1..).filter(|((at, line), _)| *at > 0 && Header::parse(line).is_some());
+    inner.map(|(_, number)| number).collect()
 }
 
 fn detect_order(entries: &[Entry<'_>]) -> Result<DateOrder, WhatsAppError> {
