@@ -51,7 +51,9 @@ pub struct Picture {
 /// Removes a picture's metadata. Returns `None` unless it is an intact JPEG, PNG or WebP.
 pub fn strip_metadata(bytes: &[u8]) -> Option<Picture> {
     let (bytes, orientation, appendix) = jpeg(bytes).or_else(|| png(bytes)).or_else(|| webp(bytes))?;
-    Some(Picture { bytes, is_on_its_side: orientation >= FIRST_ROTATED, appendix })
+    // Chromium ignores the orientation of a WebP.
+    let is_on_its_side = orientation >= FIRST_ROTATED && !bytes.starts_with(b"RIFF");
+    Some(Picture { bytes, is_on_its_side, appendix })
 }
 
 fn describe_appendix(rest: &[u8]) -> Option<&'static str> {
