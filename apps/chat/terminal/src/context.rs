@@ -30,6 +30,8 @@ use std::time::Duration;
 
 /// How often the messages that wait for the quorum are polled.
 const UNCONFIRMED_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a long-running command checks which cluster its directory belongs to.
+const MOVE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A callback for the outcome of an earlier pending request. It receives whether the request was
 /// rejected, and a description.
@@ -163,6 +165,30 @@ impl CommandContext {
             return failure.with_message(message);
         }
         failure
+    }
+
+    /// Runs a long-running command, and ends it if another process moves the directory to a
+    /// successor. Its connections would otherwise wait for the old cluster for ever.
+    pub(crate) async fn unless_moved(
+        &self,
+        command: impl Future<Output = Result<(), CommandError>>,
+    ) -> Result<(), CommandError> {
+        let moved = async {
+            loop {
+                tokio::time::sleep(MOVE_POLL_INTERVAL).await;
+                if let (Ok(client), Ok(file)) = (self.client().await, self.folder.committee())
+                    && client.committee().committee.cluster_id() != file.committee.cluster_id()
+                {
+                    break;
+                }
+            }
+        };
+        tokio::select! {
+            ended = command => ended,
+            () = moved => Err(CommandError::failed(
+                "the chat has moved to a new cluster. Run this command again to continue there",
+            )),
+        }
     }
 
     /// Returns the messages that wait for the quorum after a pause, for a command that polls them.

@@ -24,7 +24,8 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 ///
 /// With --output json, each message is printed as one JSON object per line. Otherwise, a message
 /// that waits for more replicas is printed at once, and again with its number when it is confirmed.
-/// A poll is printed again with its result whenever votes arrive.
+/// A poll is printed again with its result whenever votes arrive. If this directory follows the
+/// chat to a successor, the command ends with an error, so that it can be started again.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat tail lobby")]
 pub(crate) struct Tail {
@@ -38,7 +39,7 @@ pub(crate) struct Tail {
 impl Tail {
     pub(crate) async fn run(self, context: &CommandContext, output: Output) -> Result<(), CommandError> {
         tokio::select! {
-            done = self.follow(context, output) => done,
+            done = context.unless_moved(Box::pin(self.follow(context, output))) => done,
             never = context.maintain_keys_forever() => match never {},
         }
     }

@@ -103,7 +103,7 @@ impl Tui {
             let _ = updates.try_send(Update::note(text));
         })));
         let ended = event_loop(&mut terminal, &mut state, (&worker, notices), new_events, stop);
-        let ended = warn_during(&context, ended).await;
+        let ended = warn_during(&context, context.unless_moved(ended)).await;
         redirect_notes(None);
         drop(marks);
         ratatui::restore();

@@ -10,7 +10,7 @@ use outvote_chat_client::{ChatClient, Event, Notice};
 use outvote_operator::common::home_dir::HomeDir;
 use outvote_operator::common::identities::{Identities, OUTBOX, UNSENT};
 use outvote_session::handovers_in;
-use outvote_testkit::PATIENCE;
+use outvote_testkit::{KillOnDrop, PATIENCE, until};
 use outvote_types::{Blob, BoundedVec, MigrationCertificate, Signature, encode};
 use serde_json::Value;
 use std::fs;
@@ -34,6 +34,18 @@ fn the_bot_replies(world: &mut World) {
         assert_eq!(bot.history("lobby", 1).await.unwrap()[0].text(), "noted");
     };
     Runtime::new().unwrap().block_on(async { tokio::time::timeout(PATIENCE, work).await }).unwrap();
+}
+
+/// Starts Eve's `chat tail`, and waits until it follows the lobby.
+fn start_tail(world: &World) -> KillOnDrop {
+    let out = world.stage.path("tail.txt");
+    let mut command = world.stage.command(&["chat", "tail", "lobby", "--home", world.home(EVE)]);
+    let tail = KillOnDrop(command.stdout(fs::File::create(&out).unwrap()).spawn().unwrap());
+    world.chat(EVE, "send lobby followed");
+    until("the tail prints", PATIENCE, || {
+        fs::read_to_string(&out).unwrap().contains("followed").then_some(())
+    });
+    tail
 }
 
 /// Replaces the signature on the successor's claim.
@@ -150,12 +162,15 @@ fn accepting_a_successor_with_a_link_from_before_it_fails_and_asks_for_a_new_lin
     let mut old_links = Vec::new();
     for _ in 0..2 {
         old_links.push(world.link.clone());
+        let mut tail = start_tail(&world);
         world.continue_from_backup();
         for link in &old_links {
             let failed = world.run(EVE, &format!("join {link} --setup-only --accept-successor"));
             assert!(failed.code != 0 && failed.err.contains("a link that was made there"), "{failed:?}");
         }
         world.follow(EVE);
+        let ended = until("the tail of the old cluster ends", PATIENCE, || tail.0.try_wait().unwrap());
+        assert_eq!(ended.code(), Some(1));
         // A script may repeat the command.
         world.follow(EVE);
         world.chat(EVE, "send lobby back");
