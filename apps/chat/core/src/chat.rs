@@ -104,7 +104,7 @@ pub fn is_personal(payload: &[u8], is_query: bool) -> bool {
 /// accepted.
 fn is_private(operation: &ChatOperation, records: Records<'_>) -> bool {
     if is_personal_operation(operation) {
-        // G3: of these operations, a rules version conceals an unknown one only if it is `OpenDirect`.
+        // G3: `OpenDirect` is the only one that is concealed by a version that does not know it.
         return matches!(operation, ChatOperation::OpenDirect { .. })
             || history::operations::is_known(operation, records);
     }

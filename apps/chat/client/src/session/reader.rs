@@ -7,7 +7,7 @@ use super::responses::{
     INVITATION_NEEDED, invitation_required, parse_answer, query_unsigned, rules_version, too_busy,
     unexpected_response, upgrade_required,
 };
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use crate::store::{Keyring, RoomNames};
 use outvote_chat_core::devices::OwnDevices;
@@ -15,7 +15,7 @@ use outvote_chat_core::sealed::{VerifiedNames, primitives};
 use outvote_chat_core::view::People;
 use outvote_chat_core::{
     ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MAX_PAGE, MessageView,
-    Registration,
+    NEWEST_RULES, Registration,
 };
 use outvote_client::{Client, QueryResponse, Watch};
 use outvote_client_dir::clock::now_us;
@@ -247,7 +247,16 @@ impl Reader {
     pub(crate) async fn query_signed(&self, query: &ChatQuestion) -> Result<ChatAnswer, Error> {
         let keys = self.keys.clone().unwrap_or_else(|| Arc::new(KeyPair::from_seed(primitives::random())));
         let reader = Self { keys: Some(keys), ..self.clone() };
-        reader.query(query).await.map(|(answer, _)| answer)
+        match reader.query(query).await {
+            // The replicas were too busy for the signed query, and have rejected the unsigned one.
+            Err(error)
+                if error.kind() == ErrorKind::Unsupported
+                    && rules_version(&self.client).await? >= NEWEST_RULES =>
+            {
+                Err(too_busy())
+            }
+            response => response.map(|(answer, _)| answer),
+        }
     }
 
     /// Watches a query. The watch yields rejections once the query's signature has expired.

@@ -46,7 +46,7 @@ fn check_poll(
     notify: &[PublicKey],
     plain: Option<&[u8]>,
 ) -> Outcome<Option<u8>> {
-    PollContent::check_deadline(deadline, context.time)?;
+    PollContent::check_deadline(deadline, context.time).map_err(Refusal::InvalidPoll)?;
     let Some(content) = plain else { return Ok(None) };
     let poll = PollContent::read(notify, content).ok_or(Refusal::NotAPoll)?;
     Ok(u8::try_from(poll.choices().len()).ok())

@@ -129,7 +129,7 @@ pub enum Refusal {
     Blob(BlobRefusal),
     /// The poll's question, choices or deadline are invalid.
     #[error(transparent)]
-    InvalidPoll(#[from] PollError),
+    InvalidPoll(PollError),
     /// The entry has a poll's tag, but not a poll's content.
     #[error("the message is tagged as a poll, but is not a valid one: update your program")]
     NotAPoll,
