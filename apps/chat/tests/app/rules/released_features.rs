@@ -10,9 +10,8 @@ use super::sealed::client::{Device, Done, Trouble};
 use super::subscriptions::example;
 use super::town::{DAY_US, Town, approval_of, committee, person, use_rules_of};
 use outvote_chat::{
-    Access, Attachment, ChatAnswer, ChatOperation, ChatQuestion, Content, Decision, Opens, OwnerOperation,
-    PushLevel, RoomName, SignedOperation, Title, UserOperation, UserQuery, Vote, capacity_statement,
-    owner_link_statement, usage_query, withdrawal_index,
+    Access, Attachment, ChatAnswer, ChatOperation, ChatQuestion, Content, Decision, Opens, PushLevel,
+    RoomName, SignedOperation, Title, Vote, capacity_statement, owner_link_statement, withdrawal_index,
 };
 use outvote_ledger::{Answer, Members};
 use outvote_types::{
@@ -243,7 +242,7 @@ impl Scenario {
                 let display_name =
                     self.run.draws.one_of(&[None, Some("Ada L."), Some("ben"), Some("@"), Some("")]);
                 let picture = self.run.draws.one_of(&[None, Some(&[0xff, 0xd8, 0xff, 7][..]), Some(&[7])]);
-                UserOperation::SetProfile {
+                ChatOperation::SetProfile {
                     display_name: display_name.map(String::from),
                     picture: picture.and_then(|bytes| Blob::new(bytes.to_vec())),
                     shares_reading: self.run.draws.one_of(&[None, Some(true), Some(false)]),
@@ -303,7 +302,7 @@ impl Scenario {
         };
         for replica in replica..4 {
             let approval = self.run.town.approval(replica, self.now(), decision.statement());
-            self.apply(person, &OwnerOperation::Approve { decision, approval }.encode());
+            self.apply(person, &ChatOperation::Approve { decision, approval }.encode());
         }
     }
 
@@ -322,7 +321,7 @@ impl Scenario {
                 self.polls.extend(posted);
             }
             (Some(Posted { room, index, .. }), 1 | 2) => {
-                self.apply(author, &UserOperation::CertifyPoll { room, index }.encode());
+                self.apply(author, &ChatOperation::CertifyPoll { room, index }.encode());
             }
             (Some(Posted { room, index, .. }), _) => {
                 let vote =
@@ -413,7 +412,7 @@ impl Scenario {
         let signer = person(self.run.draws.one_of(&[1, 1, 2, 3, 9]));
         let clients = Members::of(&committee()).clients;
         let now = self.now();
-        let signed = |query: UserQuery| query.signed(&signer, &clients, now);
+        let signed = |query: ChatQuestion| query.signed(&signer, &clients, now);
         let room = String::from(ENCRYPTED);
         let rooms = BoundedVec::truncated(["attic", ENCRYPTED].map(|room| RoomName(room.into())).into());
         let reader = signer.public_key();
@@ -430,12 +429,14 @@ impl Scenario {
             (9, _) => ChatQuestion::Blob { id: self.reserved.last().map_or(BlobId::MIN, |blob| blob.id) },
             (10, _) => ChatQuestion::MyRooms { seen: BoundedVec::default(), limit: 0 },
             (11, _) => {
-                return usage_query(|statement| Some(self.run.town.approval(0, now, statement))).unwrap();
+                return ChatQuestion::Usage {}
+                    .vouched(|statement| Some(self.run.town.approval(0, now, statement)))
+                    .unwrap();
             }
-            (12, _) => return signed(UserQuery::Profiles { after: 0 }),
-            (13, _) => return signed(UserQuery::Picture { person: self.run.people[0] }),
+            (12, _) => return signed(ChatQuestion::Profiles { after: 0 }),
+            (13, _) => return signed(ChatQuestion::Picture { person: self.run.people[0] }),
             (14, Some(Posted { room, index, .. })) => {
-                return signed(UserQuery::Poll { room, index, after: 0 });
+                return signed(ChatQuestion::Poll { room, index, after: 0 });
             }
             _ => return self.run.query(),
         };
