@@ -51,6 +51,7 @@ const GATEWAY: &str = "outvote-gateway";
 const OVERLAY: &str = "outvote-overlay";
 const CLIENT: &str = "outvote-client";
 const CLIENT_DIR: &str = "outvote-client-dir";
+const MACROS: &str = "outvote-macros";
 const SDK: &str = "outvote-sdk";
 const NODE: &str = "outvote-node";
 const SIM: &str = "outvote-sim";
@@ -118,8 +119,10 @@ pub(crate) const TABLE: &[Row] = &[
     row(WAL, &[REPLICA, STORAGE, TYPES]).never(&[LEDGER, NODE, "tokio"]),
     row(TRANSPORT, &[CRYPTO, TYPES, UTIL]).never(&[PROTOCOL]),
     row(CLIENT, &[UTIL, SESSION, TRANSPORT, CRYPTO, TYPES, BLOBS]).never(&[PROTOCOL, NODE]),
+    // It runs inside the compiler of every user, so it must build quickly.
+    row(MACROS, &[]).only_external(&["sha2"]),
     // A client-only program must not build the server, HTTP or the database.
-    row(SDK, &[UTIL, TYPES, CRYPTO, APPLICATION, LEDGER, CLIENT, BLOBS])
+    row(SDK, &[UTIL, TYPES, CRYPTO, APPLICATION, LEDGER, CLIENT, BLOBS, MACROS])
         .never(&[PROTOCOL, NODE, STORAGE, "axum", "hyper", "redb"]),
     row(
         NODE,
@@ -144,7 +147,7 @@ pub(crate) const TABLE: &[Row] = &[
     row(KV, &[SDK, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES]).never(&[SIM]),
     // It measures replicas as processes of their own, from outside: through the client, and as
     // attackers through bare links. Only the library benchmark runs replicas in its own process.
-    row(BENCH, &[OUTVOTE, NODE, CLIENT, TRANSPORT, TESTKIT, CRYPTO, TYPES, KV]).never(&[SIM]),
+    row(BENCH, &[OUTVOTE, CLIENT, TRANSPORT, TESTKIT, CRYPTO, TYPES, KV]).never(&[SIM]),
     // The tests of every layer use it. It depends on the client only with its feature `cluster`.
     row(TESTKIT, &[UTIL, CLIENT, TYPES])
         .only_external(&["pty-process", "rustix", "serde_json", "tempfile", "thiserror", "tokio", "vt100"])
@@ -295,7 +298,7 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
         sources: "crates/node/src/",
         directories: &[
             // The state of the replica process itself.
-            Directory { name: "process", allowed_internal: &["legacy"] },
+            Directory { name: "process", allowed_internal: &[] },
             Directory { name: "execution", allowed_internal: &["process"] },
             Directory { name: "serving", allowed_internal: &["process", "execution"] },
             Directory { name: "ordering", allowed_internal: &["process", "execution", "serving"] },
@@ -305,8 +308,6 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
             Directory { name: "config", allowed_internal: &["process", "serving"] },
             Directory { name: "directory", allowed_internal: &["process", "serving", "config"] },
             Directory { name: "upgrade", allowed_internal: &["process", "directory"] },
-            // The only cycle: `process` calls these checks while it executes blocks and replies.
-            Directory { name: "legacy", allowed_internal: &["process", "execution", "serving", "directory"] },
             Directory {
                 name: "recovery",
                 allowed_internal: &[
@@ -318,7 +319,6 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
                     "config",
                     "directory",
                     "upgrade",
-                    "legacy",
                 ],
             },
             Directory {
@@ -331,7 +331,6 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
                     "http",
                     "config",
                     "directory",
-                    "legacy",
                     "recovery",
                 ],
             },

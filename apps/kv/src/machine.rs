@@ -2,7 +2,9 @@
 
 use crate::answer::KvAnswer;
 use crate::operation::{KvOperation, KvQuery, borrow_put};
+use outvote_sdk::application::Logic;
 use outvote_sdk::codec::{Codec, CodecError};
+use outvote_sdk::table::TableList;
 use outvote_sdk::{Answer, Application, Context, StateMachine, StateReader, StateWriter};
 use outvote_types::encode;
 
@@ -13,6 +15,9 @@ const NAME: &str = "kv";
 ///
 /// It stores each key as it is, without a [`Table`](outvote_sdk::Table), and overrides the encoding
 /// of results, because existing clusters depend on both.
+///
+/// It is private, so only its sender sees an operation. The store has no users, so any client that
+/// can reach the replicas may read or change the current value of a key that it knows.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Kv;
 
@@ -82,6 +87,13 @@ impl StateMachine for Kv {
     fn decode_response(bytes: &[u8]) -> Result<KvAnswer, CodecError> {
         KvAnswer::from_bytes(bytes)
     }
+
+    /// Every release gives each operation the same result.
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, _: &mut TableList) {}
 }
 
 /// Lets programs pass `Kv` to a replica without calling `into_application`.
@@ -101,5 +113,9 @@ impl Application for Kv {
 
     fn application_name(&self) -> Option<&str> {
         Some(NAME)
+    }
+
+    fn logic(&self) -> Logic {
+        StateMachine::logic(self)
     }
 }

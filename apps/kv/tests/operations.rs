@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use outvote_kv::{Kv, KvAnswer, KvError, KvOperation, KvQuery};
-use outvote_sdk::application::Sandbox;
+use outvote_sdk::application::{Logic, Sandbox};
 use outvote_sdk::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::PublicKey;
 
@@ -109,5 +109,9 @@ impl Application for Inspected {
         Answer::done(
             state.prefix(b"", 10).into_iter().flat_map(|(key, value)| [key, value].concat()).collect(),
         )
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }

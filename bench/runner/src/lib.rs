@@ -2,8 +2,9 @@
 //! This crate is internal to Outvote.
 //!
 //! The load generator and the replicas are separate processes, so that their CPU time can be
-//! measured separately. `options` holds the settings. `outvote-testkit` runs the replicas as
-//! processes. `load` generates and records client traffic. `costs` measures resource use,
+//! measured separately. `options` holds the settings, and `public_kv` the application.
+//! `outvote-testkit` runs the replicas as processes.
+//! `load` generates and records client traffic. `costs` measures resource use,
 //! `limit` estimates the machine's maximum throughput, and `measurements` combines these. `pages`
 //! measures the chat as web app users see it, and `signing` the cost of signed responses.
 //! `document` and `svg` help generate result pages. `attack` measures performance under attack, and
@@ -14,6 +15,7 @@
 mod error;
 
 mod options;
+mod public_kv;
 
 pub mod load;
 
@@ -43,4 +45,5 @@ pub use measurements::{
 };
 pub use options::{Options, Signatures};
 pub use pages::{ChatOperations, ChatUser, PagesReport, Plan as PagesPlan, Registrations, pages};
+pub use public_kv::PublicKv;
 pub use signing::{SignedPart, SigningReport, SigningRun, signing};

@@ -1,5 +1,6 @@
 //! Measures writers and memory while all replicas erase old history and rewrite their databases.
 
+use crate::PublicKv;
 use crate::error::BenchError;
 use crate::load::loops::Schedule;
 use crate::load::recorder::Recorder;
@@ -62,7 +63,7 @@ pub fn measure<'a>(
         // The generated file lacks the key, so it is added after another one of its section.
         let age = options.measured;
         files.set_all(&[("retain_blocks", format!("0\nforget_after = \"{}s\"", age.as_secs()))])?;
-        let mut cluster = Cluster::start(program, "kv", files)?;
+        let mut cluster = Cluster::start(program, PublicKv::NAME, files)?;
         let workers = workers(&cluster.files.committee, options, &Payloads::new(options)?, true).await?;
         let (begun, mut writers) = (Instant::now(), LoadGenerator::default());
         let until = begun + age + ROUND_TIMEOUT;

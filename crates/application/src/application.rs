@@ -49,16 +49,18 @@ pub struct Context {
 ///
 /// # New versions
 ///
-/// Implement [`logic`](Application::logic). You can then change `apply`, and install the new
-/// program on the replicas in any order. Without a named logic, old and new programs must never run
-/// at the same time unless they handle each operation alike, because each could confirm its own
-/// results.
+/// [`logic`](Application::logic) names your code. You can therefore change `apply`, and install the
+/// new program on the replicas in any order.
 ///
 /// # Example
 ///
 /// ```
-/// # use outvote_application as outvote;
-/// use outvote::{Answer, Application, Context, StateReader, StateWriter};
+/// # mod outvote {
+/// #     pub use outvote_application::*;
+/// #     macro_rules! logic { () => { Logic::named("counter") } }
+/// #     pub(crate) use logic;
+/// # }
+/// use outvote::{Answer, Application, Context, Logic, StateReader, StateWriter};
 ///
 /// /// Counts how often it was called.
 /// struct Counter;
@@ -72,6 +74,9 @@ pub struct Context {
 ///     }
 ///     fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
 ///         Answer::done(state.get(b"count").unwrap_or_default())
+///     }
+///     fn logic(&self) -> Logic {
+///         outvote::logic!()
 ///     }
 /// }
 /// ```
@@ -103,6 +108,10 @@ pub trait Application: Send + 'static {
 
     /// Answers a read-only query from the current state.
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer;
+
+    /// Names the code behind `apply`, so that replicas never run two versions of it side by side.
+    /// Return `outvote::logic!()`, or see [`Logic`] for the alternatives.
+    fn logic(&self) -> Logic;
 
     /// Returns a copy of the application for one of the replica's query threads. Queries then run
     /// on a snapshot of the state while later blocks are executed, so a slow one delays no write.
@@ -163,13 +172,13 @@ pub trait Application: Send + 'static {
         None
     }
 
-    /// Returns true to make the application private. The default is false.
+    /// Returns false to let any client that can reach the replicas read all operations and results.
     ///
-    /// Replicas then tell a client only about its own requests. They serve no block stream, and
-    /// nobody else gets a request's outcome, receipt or nonce. Use [`StateReader::caller`] to
+    /// By default, replicas tell a client only about its own requests. They serve no block stream,
+    /// and nobody else gets a request's outcome, receipt or nonce. Use [`StateReader::caller`] to
     /// decide what a query may see. This is not encryption: operators still see everything.
     fn is_private(&self) -> bool {
-        false
+        true
     }
 
     /// Returns a name of your choice, such as `"counter"`, which is recorded in each replica's
@@ -179,14 +188,6 @@ pub trait Application: Send + 'static {
     /// The default, `None`, records no name. An application without a name can use any replica
     /// directory that does not belong to a named application.
     fn application_name(&self) -> Option<&str> {
-        None
-    }
-
-    /// Names the code behind `apply`, usually as
-    /// `Some(Logic::from_source(&[include_str!("rules.rs")]))`. See [`Logic`].
-    ///
-    /// With the default, `None`, replicas cannot tell whether their peers run the same code.
-    fn logic(&self) -> Option<Logic> {
         None
     }
 
@@ -202,7 +203,7 @@ pub trait Application: Send + 'static {
         None
     }
 
-    /// Sets how a `StateMachine` treats values that it could not read back from its tables.
+    /// Sets how a `StateMachine` treats an unlisted table, and values that it could not read back.
     #[doc(hidden)]
     fn set_write_check(&mut self, _check: WriteCheck) {}
 

@@ -10,22 +10,24 @@ use outvote_types::logic::LogicName;
 /// replica with another name waits. Once a quorum has the same new name, the cluster switches to it
 /// at one block. Programs with the same name must give every command the same result and writes.
 ///
-/// ```
-/// # use outvote_application::Logic;
-/// # let source = "fn apply() {}\n";
-/// // In your program, `source` is `include_str!("chat.rs")`.
-/// let logic = Logic::from_source(&[source]);
-/// assert_eq!(logic, Logic::from_source(&["fn apply() {}\r\n"]));
-/// assert_ne!(logic, Logic::from_source(&["fn apply() { fixed() }\n"]));
-/// ```
+/// Most programs use `outvote::logic!()`, which derives the name from all source files of the
+/// calling crate. The functions below are for programs that choose the name in another way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Logic(Option<LogicName>);
 
 impl Logic {
     /// Derives the name from source code, so that every edit gives a new name. Pass each file that
     /// can affect a command's outcome, with `include_str!`. Add `Cargo.lock` if a dependency can.
+    /// Prefer `outvote::logic!()`, which cannot forget a file of your crate.
     ///
     /// Line endings and byte order marks are ignored, so the name is the same on every platform.
+    ///
+    /// ```
+    /// # use outvote_application::Logic;
+    /// let logic = Logic::from_source(&["fn apply() {}\n"]);
+    /// assert_eq!(logic, Logic::from_source(&["fn apply() {}\r\n"]));
+    /// assert_ne!(logic, Logic::from_source(&["fn apply() { fixed() }\n"]));
+    /// ```
     #[must_use]
     pub fn from_source(files: &[&str]) -> Self {
         let digest_of = |file: &&str| {
@@ -33,7 +35,7 @@ impl Logic {
             Digest::of(lines.join("\n").as_bytes()).0
         };
         let digests: Vec<u8> = files.iter().flat_map(digest_of).collect();
-        Self(Some(LogicName::of_digest(&Digest::of(&digests))))
+        Self::from(Digest::of(&digests).0)
     }
 
     /// Uses a name of your choice, which you must change whenever a command's outcome changes. To
@@ -60,5 +62,12 @@ impl Logic {
     #[must_use]
     pub const fn name(self) -> Option<LogicName> {
         self.0
+    }
+}
+
+/// Derives the name from a digest of the code. `outvote::logic!()` expands to this conversion.
+impl From<[u8; 32]> for Logic {
+    fn from(digest: [u8; 32]) -> Self {
+        Self(Some(LogicName::of_digest(&Digest(digest))))
     }
 }

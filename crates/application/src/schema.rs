@@ -111,17 +111,15 @@ impl Schema {
     }
 }
 
-/// What a typed application does when it stores a value that it could not read back.
+/// What a typed application does when it uses a table that it has not listed, or stores a value
+/// that it could not read back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WriteCheck {
-    /// Stores the value without checking it, as release builds do.
+    /// Checks nothing, as release builds do.
     Off,
     /// Rejects the command. This is only safe if every replica does the same.
     Reject,
-    /// Stores the value as release builds do, and logs a warning.
-    Warn,
-    /// Stops the replica, because other replicas may have stored the value. An application that
-    /// lists no tables gets [`Warn`](Self::Warn) instead, because it may have relied on the write.
+    /// Stops the replica, because other replicas may have executed the command.
     Stop,
 }

@@ -17,6 +17,9 @@ pub(crate) enum App {
     Chat,
     /// The key-value store.
     Kv,
+    /// The key-value store with a public log, which the benchmarks measure.
+    #[cfg(feature = "laboratory")]
+    PublicKv,
 }
 
 impl App {
@@ -24,12 +27,14 @@ impl App {
         match self {
             Self::Chat => "chat",
             Self::Kv => "kv",
+            #[cfg(feature = "laboratory")]
+            Self::PublicKv => outvote_bench::PublicKv::NAME,
         }
     }
 
     /// Returns the built-in application with this name, if there is one.
     pub(crate) fn named(name: &str) -> Option<Self> {
-        [Self::Chat, Self::Kv].into_iter().find(|app| app.word() == name)
+        Self::value_variants().iter().copied().find(|app| app.word() == name)
     }
 
     /// Creates an instance of the application.
@@ -37,6 +42,8 @@ impl App {
         match self {
             Self::Chat => Box::new(outvote_chat::Chat),
             Self::Kv => Box::new(outvote_kv::Kv),
+            #[cfg(feature = "laboratory")]
+            Self::PublicKv => Box::new(outvote_bench::PublicKv),
         }
     }
 

@@ -42,6 +42,8 @@ impl Hooks for AppOption {
         Ok(match App::of_home(home.root(), self.app)? {
             App::Chat => Node::open(home, outvote_chat::Chat)?.routes(outvote_chat::routes),
             App::Kv => Node::open(home, outvote_kv::Kv)?,
+            #[cfg(feature = "laboratory")]
+            App::PublicKv => Node::open(home, outvote_bench::PublicKv)?,
         })
     }
 

@@ -208,9 +208,8 @@ files! {
     DamagedState = "data/state.redb.damaged", Omitted, Dropped, Retired, Harmless, WhenOld;
     /// The databases that `rebuild` has replaced.
     StatesBeforeRebuild = "data/state.redb.before-rebuild-", Omitted, Dropped, Retired, Harmless, WhenOld;
-    /// The copy from which `rebuild` can start after the savepoint is gone (E19). Only the next
-    /// stable checkpoint makes it unnecessary, however old it is.
-    CheckpointCopy = "data/state.redb.checkpoint", Omitted, Dropped, Retired, StopsFeature, ByWriter;
+    /// A copy of the database that 0.1.5 may have left. The next stable checkpoint deletes it.
+    CheckpointCopy = "data/state.redb.checkpoint", Omitted, Dropped, Retired, Harmless, ByWriter;
     /// The large files.
     Blobs = "data/blobs", Converted, Rebuilt, Kept, Repaired, ByWriter;
     /// A folder that `DataDir::snapshot_disk` opens for programs that embed the storage.
@@ -259,14 +258,15 @@ files! {
 
     /// The command that is running.
     RunningCommand = "data/execution", Omitted, Dropped, Retired, Harmless, ByWriter;
-    /// The checksums of recent results (E19). A backup uses them only while it is unpacked.
-    Outcomes = "data/outcomes", Converted, Dropped, Retired, Harmless, ByWriter;
+    /// The checksums of recent results, as releases up to 0.1.5 have stored them (E28). Their
+    /// backups have this file too. The first stable checkpoint deletes it, and the next three.
+    Outcomes = "data/outcomes", Omitted, Dropped, Retired, Harmless, ByWriter;
     /// The checksums before those.
-    OldOutcomes = "data/outcomes.old", Converted, Dropped, Retired, Harmless, ByWriter;
-    /// How the previous process ended (E22).
-    LastRun = "data/last-run.json", Omitted, Dropped, Retired, AssumesWorst, NoHistory;
-    /// The missed blocks that the replica has yet to compare with its peers (E21).
-    Resumed = "data/resumed.json", Omitted, Dropped, Retired, AssumesWorst, NoHistory;
+    OldOutcomes = "data/outcomes.old", Omitted, Dropped, Retired, Harmless, ByWriter;
+    /// The checksums of the blocks that such a release had voted for when it stopped.
+    LastRun = "data/last-run.json", Omitted, Dropped, Retired, Harmless, ByWriter;
+    /// A file of those releases that nothing reads any more.
+    Resumed = "data/resumed.json", Omitted, Dropped, Retired, Harmless, ByWriter;
     /// The blocks whose client signatures are unverified or forged (X6).
     Audit = "data/audit.json", Omitted, Dropped, Retired, AssumesWorst, NoHistory;
     /// The clock readings of a cluster's only replica (W8). They are valid on one machine only.

@@ -20,12 +20,8 @@ pub enum Reason {
     OtherProgram,
     /// The data belongs to another cluster than the committee file.
     OtherCluster,
-    /// E19: the program handles an executed command differently, and no saved state includes it.
+    /// E28: the program handles a command differently than an earlier release did.
     ChangedResult,
-    /// E22: the program handles a command differently that another replica may have confirmed.
-    ChangedPendingResult,
-    /// E22: another program ended before it recorded the results of a block that it voted for.
-    UnrecordedResult,
     /// The state database is damaged, and this command must not set it aside.
     DamagedState,
     /// C19: the replica lacks the snapshot from which its cluster started.
@@ -83,10 +79,8 @@ pub enum Remedy {
     UseMatchingProgram,
     /// Install the committee file that the data belongs to.
     InstallOwnCommittee,
-    /// Let the previous program save this replica's state.
-    SaveWithPreviousProgram,
-    /// Let the previous program commit the cluster's pending blocks.
-    CommitWithPreviousProgram,
+    /// Adopt a named logic with a program that behaves like the previous one.
+    KeepBehaviour,
     /// Move the state database out of the directory.
     MoveStateAway,
     /// Load the snapshot from which the cluster started.
@@ -107,28 +101,17 @@ pub enum Remedy {
     Confirm,
 }
 
-/// Both programs would confirm their own results if they ran side by side.
-const STOP_UPGRADED: &str =
-    "First stop every upgraded replica, because the two programs must never run at the same time";
-
 impl fmt::Display for Remedy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if matches!(self, Self::SaveWithPreviousProgram | Self::CommitWithPreviousProgram) {
-            write!(f, "{STOP_UPGRADED}. ")?;
-        }
         f.write_str(match self {
             Self::Start => "Start it with `outvote start`",
             Self::Restore => "Run `outvote restore` in this directory",
             Self::FinishSwitch => "Run the same command again, which was `outvote restore` or `outvote gather`",
             Self::UseMatchingProgram => "Use the program that has written this data",
             Self::InstallOwnCommittee => "Install the committee file of the cluster that has written this data",
-            Self::SaveWithPreviousProgram => {
-                "Start the previous program here, let it execute its log, and stop it cleanly, which saves its \
-                 state. Once no replica runs the previous program, start the new one everywhere"
-            }
-            Self::CommitWithPreviousProgram => {
-                "Run the previous program on all replicas until the cluster is idle, and stop them cleanly. \
-                 Then start the new one everywhere"
+            Self::KeepBehaviour => {
+                "First install a program that has this version of Outvote, and handles every command as before. \
+                 Once `status` shows its logic as active, you can install your change in any order"
             }
             Self::MoveStateAway => "Check the disk, move the file away and keep it, and try again",
             Self::LoadSnapshot => {

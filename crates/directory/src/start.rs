@@ -21,7 +21,7 @@ pub struct Facts {
     pub history: History,
     /// Whether the key may vote.
     pub voting: Voting,
-    /// E19, E22: how the program handles the recent blocks.
+    /// E28: how the program handles the blocks whose outcomes an earlier release has stored.
     pub replay: Replay,
 }
 
@@ -97,24 +97,14 @@ pub enum Voting {
     Lost,
 }
 
-/// E19, E22: how a program handles the recent blocks. Only the node's `legacy` module finds
-/// anything but the default.
+/// E28: how a program handles the blocks whose outcomes an earlier release has stored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Replay {
     /// No difference is known.
     #[default]
     Accepted,
-    /// A block differs, but the saved state includes it.
-    DiffersBeforeSave {
-        /// True if the archive has every block, so that `rebuild` needs no savepoint.
-        has_all_blocks: bool,
-    },
-    /// An executed block after the saved state differs.
+    /// A command gets another result or other writes.
     Differs,
-    /// A block differs that the replica has only voted for.
-    DiffersPending,
-    /// Another program has voted for a block without recording its results.
-    Unrecorded,
 }
 
 /// The reason for opening a replica's data.
@@ -131,14 +121,10 @@ pub enum Intent {
 pub enum Step {
     /// Record the application's name.
     RecordApplication,
-    /// H3: delete the recorded results, because a machine that copies the state has confirmed none.
+    /// H3: delete the stored outcomes, because a machine that copies the state has confirmed none.
     ForgetOutcomes,
-    /// E19: copy the database, because `rebuild` needs the savepoint that is about to be deleted.
-    KeepCheckpointCopy,
     /// Rename the damaged database. It holds no voting state (D12), and can be replaced (E11, C6).
     SetStateAside,
-    /// E19: delete the savepoint, so that the replica continues from its saved state.
-    DeleteSavepoint,
     /// Open or create the database. This returns to its savepoint, and so discards the saved state.
     OpenState,
     /// Open the database so that all changes stay in memory.
@@ -157,8 +143,8 @@ pub enum Step {
 /// Refuses if that would lose or change confirmed history.
 pub fn decide(facts: &Facts, intent: Intent) -> Result<Vec<Step>, Refusal> {
     check_identity(facts)?;
-    if intent == Intent::Run {
-        check_replay(facts.replay)?;
+    if intent == Intent::Run && facts.replay == Replay::Differs {
+        return Reason::ChangedResult.refuse(Remedy::KeepBehaviour);
     }
     check_data(facts, intent)?;
     if intent == Intent::Rebuild {
@@ -171,13 +157,8 @@ pub fn decide(facts: &Facts, intent: Intent) -> Result<Vec<Step>, Refusal> {
     if facts.state != State::Intact && facts.role == Role::Outside {
         plan.push(Step::ForgetOutcomes);
     }
-    match (facts.state, facts.replay) {
-        (State::Damaged, _) => plan.push(Step::SetStateAside),
-        (State::Intact, Replay::DiffersBeforeSave { has_all_blocks }) => {
-            plan.extend((!has_all_blocks).then_some(Step::KeepCheckpointCopy));
-            plan.push(Step::DeleteSavepoint);
-        }
-        _ => {}
+    if facts.state == State::Damaged {
+        plan.push(Step::SetStateAside);
     }
     plan.extend([Step::OpenState, Step::RecordCluster, Step::ConfirmDirectory]);
     Ok(plan)
@@ -201,15 +182,6 @@ fn check_identity(facts: &Facts) -> Result<(), Refusal> {
         return Reason::OtherCluster.refuse(Remedy::InstallOwnCommittee);
     }
     Ok(())
-}
-
-const fn check_replay(replay: Replay) -> Result<(), Refusal> {
-    match replay {
-        Replay::Accepted | Replay::DiffersBeforeSave { .. } => Ok(()),
-        Replay::Differs => Reason::ChangedResult.refuse(Remedy::SaveWithPreviousProgram),
-        Replay::DiffersPending => Reason::ChangedPendingResult.refuse(Remedy::CommitWithPreviousProgram),
-        Replay::Unrecorded => Reason::UnrecordedResult.refuse(Remedy::SaveWithPreviousProgram),
-    }
 }
 
 const fn check_data(facts: &Facts, intent: Intent) -> Result<(), Refusal> {

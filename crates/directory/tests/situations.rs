@@ -110,14 +110,9 @@ impl World {
                 assert_eq!((own.state, own.history), (State::Damaged, History::Available));
                 own.state = State::Missing;
             }
-            start::Step::DeleteSavepoint => own.replay = Replay::Accepted,
             start::Step::OpenState => {
                 assert!(matches!(own.state, State::Intact | State::Missing), "a damaged state is opened");
-                assert_eq!(
-                    own.replay,
-                    Replay::Accepted,
-                    "the saved state is discarded, but cannot be replayed"
-                );
+                assert_eq!(own.replay, Replay::Accepted, "a confirmed command gets another result");
                 assert_eq!((own.program, own.history), (Program::Fits, History::Available));
                 own.state = State::Intact;
             }
@@ -127,9 +122,6 @@ impl World {
                     "the data gets a wrong label"
                 );
                 own.owner = Owner::Own;
-            }
-            start::Step::KeepCheckpointCopy => {
-                assert_ne!(own.replay, Replay::Accepted, "the savepoint is gone")
             }
             start::Step::ConfirmDirectory | start::Step::OpenStateInMemory => {}
         }
@@ -198,17 +190,7 @@ impl World {
             (Remedy::Restore, Command::Restore { successor, .. }) => *successor = false,
             (Remedy::UseMatchingProgram, _) => self.own().program = Program::Fits,
             (Remedy::InstallOwnCommittee, _) => self.own().owner = Owner::Own,
-            (Remedy::SaveWithPreviousProgram | Remedy::CommitWithPreviousProgram, _) => {
-                // The previous program must start too, so it first meets the data's other problems.
-                let previous = Facts { replay: Replay::Accepted, ..*self.own() };
-                match start::decide(&previous, Intent::Run) {
-                    Err(refusal) => return self.follow(refusal.remedy),
-                    Ok(_) => {
-                        let replay = Replay::DiffersBeforeSave { has_all_blocks: false };
-                        *self.own() = Facts { replay, state: State::Intact, ..previous };
-                    }
-                }
-            }
+            (Remedy::KeepBehaviour, _) => self.own().replay = Replay::Accepted,
             (Remedy::MoveStateAway, _) => *self.own() = Facts { state: State::Missing, ..*self.own() },
             (Remedy::LoadSnapshot, _) => {
                 *self.own() = Facts { state: State::Intact, history: History::Available, ..*self.own() };
@@ -295,16 +277,12 @@ fn all_facts() -> Vec<Facts> {
     all = vary(all, &[History::Available, History::LacksSnapshot, History::Lost], |one, value| {
         one.history = value
     });
-    let [whole, pruned] = [true, false].map(|has_all_blocks| Replay::DiffersBeforeSave { has_all_blocks });
-    let replays =
-        [Replay::Accepted, whole, pruned, Replay::Differs, Replay::DiffersPending, Replay::Unrecorded];
-    all = vary(all, &replays, |one, value| one.replay = value);
+    all = vary(all, &[Replay::Accepted, Replay::Differs], |one, value| one.replay = value);
     all.retain(|one| {
         let has_lost_all =
             one.role == Role::Alone && one.voting == Voting::Lost && one.state != State::Intact;
         (one.history != History::Lost || one.role == Role::Alone)
             && (one.history == History::Lost || !has_lost_all)
-            && (one.state == State::Intact || !matches!(one.replay, Replay::DiffersBeforeSave { .. }))
     });
     all
 }
@@ -330,7 +308,7 @@ fn all_worlds() -> Vec<World> {
 #[test]
 fn in_every_situation_the_remedies_lead_to_a_replica_that_votes_even_after_an_interruption() {
     let worlds = all_worlds();
-    assert!(worlds.len() > 100_000, "{} situations", worlds.len());
+    assert!(worlds.len() > 40_000, "{} situations", worlds.len());
     for world in worlds {
         let end = world.finish(true);
         let can_copy = world.peers == Peers::Quorum && world.directory.is_some();

@@ -6,8 +6,8 @@ mod common;
 
 use common::{Bench, Words, client, code, config, request};
 use outvote_ledger::{
-    Alarm, Answer, Application, Authorship, Context, ExecutionError, Executor, ExecutorConfig, MemoryBackend,
-    Sandbox, StateReader, StateWriter,
+    Alarm, Answer, Application, Authorship, Context, ExecutionError, Executor, ExecutorConfig, Logic,
+    MemoryBackend, Sandbox, StateReader, StateWriter,
 };
 use outvote_types::ResultKind::{Applied, Refused};
 use outvote_types::{Author, Digest, Signature};
@@ -103,6 +103,10 @@ impl Application for Notary {
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         Answer::done(Vec::new())
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
 }
 
 #[test]
@@ -133,6 +137,10 @@ impl Application for Moody {
 
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         Answer::done(Vec::new())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -19,7 +19,6 @@
 //! | `execution` | Drives the ledger, which executes and stores blocks |
 //! | `process` | Provides shared infrastructure: identity, status, clocks and threads |
 //!
-//! The `legacy` module is the exception: several layers call its checks for released applications.
 //! The `sync` module re-exports synchronisation primitives, so that tests can replace them.
 
 mod config;
@@ -27,7 +26,6 @@ mod demo;
 mod directory;
 mod execution;
 mod http;
-mod legacy;
 mod operator;
 mod ordering;
 mod process;
@@ -51,8 +49,6 @@ pub use http::{
     MinimalHeaders, PagePolicy, PublicSite, TlsListener, TrailingSlash, mountable_router, web_url,
 };
 #[doc(hidden)]
-pub use legacy::{ChangedCommands, Replay};
-#[doc(hidden)]
 pub use outvote_directory::ReplicaFile;
 #[doc(hidden)]
 pub use outvote_membership::replacement_time;
@@ -64,8 +60,7 @@ pub use outvote_util::words::replica_list;
 pub use process::{CommandName, CommandRecords, CommandStage, DataLock, ignored_clock_jump};
 #[doc(hidden)]
 pub use recovery::{
-    Diagnosis, RebuildError, backup, check_program, check_replay, diagnose, rebuild_state, renewal,
-    succession,
+    Diagnosis, RebuildError, backup, check_program, check_start, diagnose, rebuild_state, renewal, succession,
 };
 #[doc(hidden)]
 pub use serving::{BlockFeed, FeedBlock, FeedFailure, approve_rules, joining};

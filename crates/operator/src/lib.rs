@@ -12,6 +12,7 @@
 //! # impl Application for Chat {
 //! #     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer { todo!() }
 //! #     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer { todo!() }
+//! #     fn logic(&self) -> outvote::application::Logic { outvote::logic!() }
 //! # }
 //! fn main() -> std::process::ExitCode {
 //!     outvote_operator::main("my-chat", || Chat)

@@ -10,6 +10,7 @@ mod web;
 
 use clap::{CommandFactory as _, Parser as _};
 use guestbook::Arguments;
+use outvote::application::Logic;
 use outvote::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_testkit::{KillOnDrop, LINKS_ABOVE, free_ports, until};
 use serde_json::Value;
@@ -223,6 +224,14 @@ impl Application for Owned {
 
     fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
         Answer::done(state.get(b"owner").unwrap_or_default())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -38,9 +38,6 @@
 //!     type Response = Vec<(PublicKey, String)>;
 //!     type Error = ChatError;
 //!
-//!     // Clients cannot read each other's commands, and every query proves its caller's key.
-//!     const PRIVATE: bool = true;
-//!
 //!     // Every replica runs this for every command, in the same order.
 //!     fn apply(&self, context: &Context, post: Post, state: &mut StateWriter<'_>)
 //!         -> Result<(), ChatError>
@@ -58,6 +55,14 @@
 //!     fn query(&self, (): (), state: &StateReader<'_>) -> Result<Self::Response, ChatError> {
 //!         let caller = state.caller().ok_or(ChatError::UnknownCaller)?;
 //!         Ok(INBOXES.prefix(state, &caller).rev().take(50).map(|(_, message)| message).collect())
+//!     }
+//!
+//!     fn logic(&self) -> Logic {
+//!         outvote::logic!()
+//!     }
+//!
+//!     fn tables(&self, tables: &mut TableList) {
+//!         tables.add(COUNTS).add(INBOXES);
 //!     }
 //! }
 //!
@@ -83,8 +88,8 @@
 //! }
 //! ```
 //!
-//! Without [`StateMachine::PRIVATE`], any client that can reach the replicas can read all commands.
-//! The replicas' operators can always read them, unless you encrypt them.
+//! Clients cannot read each other's commands, and every query proves its caller's key. The
+//! replicas' operators can read everything, unless you encrypt it.
 //!
 //! # Where to go next
 //!
@@ -124,7 +129,7 @@ mod feed;
 
 #[doc(inline)]
 pub use outvote_sdk::{
-    application, blobs, client, codec, committee, keys, proofs, protocol, table, transport,
+    application, blobs, client, codec, committee, keys, logic, proofs, protocol, table, transport,
 };
 
 #[doc(inline)]

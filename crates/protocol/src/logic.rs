@@ -74,7 +74,7 @@ impl Replica {
     /// E24: submits this replica's declaration, and sends it to all peers, so that they notice if
     /// the leader skips it.
     pub(crate) fn on_own_declaration(&mut self, request: Request) {
-        if self.logic.report.is_agreed && !injected_bugs::is_on(Bug::DeclarationOnlyToLeader) {
+        if self.logic.report.is_named && !injected_bugs::is_on(Bug::DeclarationOnlyToLeader) {
             let relay = Message::Relay(BoundedVec::truncated(vec![request.clone()]));
             self.send_ready(Recipients::Others, relay);
         }
@@ -107,7 +107,7 @@ impl Replica {
     /// E27: begins a clean stop. The next program may be unable to execute the blocks that this
     /// replica has voted for, so they are committed first.
     pub(crate) fn begin_stopping(&mut self) {
-        if self.logic.report.is_agreed && !injected_bugs::is_on(Bug::StopsWithPendingBlocks) {
+        if self.logic.report.is_named && !injected_bugs::is_on(Bug::StopsWithPendingBlocks) {
             self.change_logic_state(|logic| logic.is_finishing = true);
         } else {
             self.on_stopping();

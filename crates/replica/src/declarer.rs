@@ -68,7 +68,8 @@ mod tests {
     // E24
     #[test]
     fn a_replica_that_keeps_skipping_blocks_declares_once_a_minute() {
-        let declaration = Some(Declaration { name: LogicName::new("new"), needs_state: true });
+        let declaration =
+            Some(Declaration { name: LogicName::new("new"), needs_state: true, is_adoption: false });
         let mut declarer = Declarer::default();
         let mut times = Vec::new();
         for second in 0..3600 {

@@ -4,7 +4,7 @@ use crate::codec::{Codec, CodecError};
 use crate::query_version::decode_query;
 use crate::rules::{self, TypedSwitch};
 use crate::state_machine::StateMachine;
-use crate::table::{Checking, TableList};
+use crate::table::Checks;
 use outvote_application::rules::RulesSwitch;
 use outvote_application::schema::{Schema, WriteCheck};
 use outvote_application::{
@@ -18,10 +18,11 @@ use std::marker::PhantomData;
 pub(crate) const APPLICATION_ERROR: &str = "application-error";
 
 /// The [`Application`] that [`StateMachine::into_application`] returns.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct TypedApplication<M> {
     machine: M,
-    write_check: WriteCheck,
+    /// `None` in a release build, which checks nothing.
+    checks: Option<Checks>,
     /// A sandbox has no replicas, so its rules switch without approvals.
     pub(crate) is_sandbox: bool,
 }
@@ -29,7 +30,7 @@ pub struct TypedApplication<M> {
 impl<M: StateMachine> TypedApplication<M> {
     pub(crate) fn new(machine: M) -> Self {
         const { assert!(M::RULES > 0 && M::QUERY_VERSION > 0, "`RULES` and `QUERY_VERSION` count from 1") };
-        let mut application = Self { machine, write_check: WriteCheck::Off, is_sandbox: false };
+        let mut application = Self { machine, checks: None, is_sandbox: false };
         if cfg!(debug_assertions) {
             application.set_write_check(WriteCheck::Stop);
         }
@@ -39,7 +40,7 @@ impl<M: StateMachine> TypedApplication<M> {
 
 impl<M: StateMachine> Application for TypedApplication<M> {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
-        let _checking = Checking::start(self.write_check);
+        let _checking = self.checks.as_ref().map(Checks::start);
         if !rules::prepare::<M>(context, state) {
             // The replica stops, and discards this result.
             return M::malformed();
@@ -62,6 +63,8 @@ impl<M: StateMachine> Application for TypedApplication<M> {
         if let Some(rejection) = rules::reject_ordered_query::<M>(state) {
             return rejection;
         }
+        // The result of an ordered query is replicated, so it must be the same in every build.
+        let _checking = self.checks.as_ref().filter(|_| !state.is_ordered()).map(Checks::start_query);
         match decode_query::<M>(query, state) {
             Ok(query) => to_answer(self.machine.query(query, state), M::encode_response),
             Err(rejection) => rejection,
@@ -69,7 +72,8 @@ impl<M: StateMachine> Application for TypedApplication<M> {
     }
 
     fn clone_for_queries(&self) -> Option<Box<dyn Application>> {
-        Some(Box::new(Self { machine: self.machine.clone_for_queries()?, ..*self }))
+        let machine = self.machine.clone_for_queries()?;
+        Some(Box::new(Self { machine, checks: self.checks.clone(), is_sandbox: self.is_sandbox }))
     }
 
     /// Always true. Otherwise a command that `apply` conceals would be visible in the copies that
@@ -96,7 +100,7 @@ impl<M: StateMachine> Application for TypedApplication<M> {
     }
 
     fn init(&self, state: &mut StateWriter<'_>) {
-        let _checking = Checking::start(self.write_check);
+        let _checking = self.checks.as_ref().map(Checks::start);
         self.machine.init(state);
     }
 
@@ -104,7 +108,7 @@ impl<M: StateMachine> Application for TypedApplication<M> {
         self.machine.name()
     }
 
-    fn logic(&self) -> Option<Logic> {
+    fn logic(&self) -> Logic {
         self.machine.logic()
     }
 
@@ -113,8 +117,7 @@ impl<M: StateMachine> Application for TypedApplication<M> {
     }
 
     fn set_write_check(&mut self, check: WriteCheck) {
-        let is_exempt = check == WriteCheck::Stop && TableList::of(&self.machine).tables.is_empty();
-        self.write_check = if is_exempt { WriteCheck::Warn } else { check };
+        self.checks = (check != WriteCheck::Off).then(|| Checks::of(&self.machine, check));
     }
 
     fn newest_rules(&self) -> Option<u16> {

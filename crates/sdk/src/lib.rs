@@ -33,6 +33,14 @@
 //!     fn query(&self, (): (), state: &StateReader<'_>) -> Result<u64, String> {
 //!         Ok(TOTAL.get(state, &()).unwrap_or(0))
 //!     }
+//!
+//!     fn logic(&self) -> Logic {
+//!         outvote_sdk::logic!()
+//!     }
+//!
+//!     fn tables(&self, tables: &mut TableList) {
+//!         tables.add(TOTAL);
+//!     }
 //! }
 //!
 //! # async fn run() -> Result<(), Box<dyn Error>> {
@@ -68,6 +76,9 @@ mod schedule;
 mod schema;
 mod state_machine;
 mod typed_client;
+
+#[doc(inline)]
+pub use outvote_macros::logic;
 
 #[doc(inline)]
 pub use {

@@ -31,6 +31,8 @@ const REPEATED_COMMANDS: usize = 64;
 /// #     fn query(&self, (): (), s: &StateReader<'_>) -> Result<u64, String> {
 /// #         Ok(COUNT.get(s, &()).unwrap_or(0))
 /// #     }
+/// #     fn logic(&self) -> Logic { outvote_sdk::logic!() }
+/// #     fn tables(&self, tables: &mut TableList) { tables.add(COUNT); }
 /// # }
 /// let (mut counter, ada) = (TypedSandbox::new(Counter), PublicKey([1; 32]));
 /// assert_eq!(counter.execute(ada, 5), Ok(5));

@@ -41,6 +41,14 @@ use outvote_types::WallTime;
 ///     fn query(&self, (): (), state: &StateReader<'_>) -> Result<Option<String>, String> {
 ///         Ok(NOTE.get(state, &()))
 ///     }
+///
+///     fn logic(&self) -> Logic {
+///         outvote_sdk::logic!()
+///     }
+///
+///     fn tables(&self, tables: &mut TableList) {
+///         tables.add(NOTE);
+///     }
 /// }
 ///
 /// let mut board = TypedSandbox::new(Board);

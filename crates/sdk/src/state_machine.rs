@@ -48,7 +48,7 @@ const RESPONSE_TAG: u8 = 1;
 pub trait StateMachine: Sized + Send + 'static {
     /// A request to change the state, usually an enum. It may have at most 68 KiB when encoded.
     type Command: Codec;
-    /// The result of a successful command. Subscribers see it, unless the application is private.
+    /// The result of a successful command. Only its sender sees it, unless the application is public.
     type Output: Codec;
     /// A request to read the state. It may have at most 64 KiB when encoded.
     type Query: Codec;
@@ -57,10 +57,11 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Your reason for rejecting a command or query, such as an enum or a `String`.
     type Error: Codec + Debug;
 
-    /// Set this to true to make the application private.
+    /// Set this to false to let any client that can reach the replicas read all commands and
+    /// [subscribe](crate::TypedClient::subscribe) to them.
     ///
-    /// Replicas then tell a client only about its own commands: nobody else learns their content,
-    /// output, rejection or author, and nobody can subscribe. Queries prove the client's key, so
+    /// By default, replicas tell a client only about its own commands: nobody else learns their
+    /// content, output, rejection or author. Queries prove the client's key, so
     /// use [`StateReader::caller`] to decide what each client may read, and
     /// [`watch`](crate::TypedClient::watch) for live updates. This is not encryption: the replicas'
     /// operators still see everything.
@@ -68,7 +69,7 @@ pub trait StateMachine: Sized + Send + 'static {
     /// A Rust client adds a random value (a salt) to every request once `f + 1` replicas, one more
     /// than the tolerated liars, have told it that the application is private. If it sends a
     /// request earlier, hashes in other users' receipts may confirm a correct guess of its content.
-    const PRIVATE: bool = false;
+    const PRIVATE: bool = true;
 
     /// Whether the typed client proves its key with queries and blob transfers. Set this to true
     /// to use [`StateReader::caller`] in an application that is not private.
@@ -115,6 +116,28 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Return an error to reject the query.
     fn query(&self, query: Self::Query, state: &StateReader<'_>) -> Result<Self::Response, Self::Error>;
 
+    /// Names the code behind `apply`, so that you can change it and upgrade the replicas in any
+    /// order. Return [`outvote::logic!()`](crate::logic), or see [`Logic`] for the alternatives.
+    fn logic(&self) -> Logic;
+
+    /// Lists your tables, as in `tables.add(MESSAGES).add(USERS);`. Debug builds, the sandbox and
+    /// a test `Cluster` fail if your code uses a table that is not listed.
+    ///
+    /// A replica records their types and the five associated types in `data/types.json`. It
+    /// refuses to start if a later program makes an [incompatible change](crate::codec) to them.
+    /// The commands `check-upgrade` and `state dump` of `outvote-operator` need this list too.
+    ///
+    /// - A replica without a record accepts any types. It only warns if a table's first entries do
+    ///   not match them. New replicas, and those started from a snapshot, have no record.
+    /// - An older program is refused if it lacks a recorded variant. If that variant was never
+    ///   used, delete the record to go back.
+    /// - A field or variant with a new name and the same shape counts as renamed. Changes of
+    ///   meaning, and swapped tuple items of the same type, are not detected.
+    /// - A type that cannot be described is not checked, and causes a warning. Examples are types
+    ///   with their own [`Codec`] or with `#[serde(alias)]`, and keys without a
+    ///   [`key_shape`](crate::table::Key::key_shape).
+    fn tables(&self, tables: &mut TableList);
+
     /// Return a copy, such as `Some(Self)`, to run queries on their own threads, where a slow one
     /// delays no command. With the default, `None`, queries and commands share one thread. See
     /// [`Application::clone_for_queries`](crate::Application::clone_for_queries).
@@ -136,33 +159,6 @@ pub trait StateMachine: Sized + Send + 'static {
     fn name(&self) -> Option<&str> {
         None
     }
-
-    /// Names the code behind `apply`, so that you can change it and upgrade the replicas in any
-    /// order. Return `Some(Logic::from_source(&[include_str!("chat.rs")]))`, with the files that
-    /// hold your rules. See [`Logic`].
-    ///
-    /// With the default, `None`, replicas cannot tell whether their peers run the same code.
-    fn logic(&self) -> Option<Logic> {
-        None
-    }
-
-    /// Lists your tables, as in `tables.add(MESSAGES).add(USERS);`.
-    ///
-    /// A replica then records their types and the five associated types in `data/types.json`. It
-    /// refuses to start if a later program makes an [incompatible change](crate::codec) to them.
-    /// The commands `check-upgrade` and `state dump` of `outvote-operator` need this list too.
-    ///
-    /// - A replica without a record accepts any types. It only warns if a table's first entries do
-    ///   not match them, so add this method before you change a type. New replicas, and those
-    ///   started from a snapshot, have no record either.
-    /// - An older program is refused if it lacks a recorded variant. If that variant was never
-    ///   used, delete the record to go back.
-    /// - A field or variant with a new name and the same shape counts as renamed. Changes of
-    ///   meaning, and swapped tuple items of the same type, are not detected.
-    /// - A type that cannot be described is not checked, and causes a warning. Examples are types
-    ///   with their own [`Codec`] or with `#[serde(alias)]`, and keys without a
-    ///   [`key_shape`](crate::table::Key::key_shape).
-    fn tables(&self, _tables: &mut TableList) {}
 
     /// Returns false to reject `command` exactly as an older program does that cannot decode it.
     ///

@@ -16,6 +16,8 @@ const NAME_BYTES: usize = 32;
 const DERIVED_DIGITS: usize = 16;
 /// The start of a declaration's operation. The name and the time follow it.
 const MARK: &[u8] = b"\xffoutvote-logic/1";
+/// E28: this byte follows the time in a declaration that asks for an adoption.
+const ADOPTION: u8 = 1;
 /// The lowest nonce of a declaration that requests no checkpoint. It lies among the ticks' nonces,
 /// but far above those that they use.
 const FIRST_DECLARATION_NONCE: Nonce = Nonce(5 << 61);
@@ -25,7 +27,7 @@ const FIRST_DECLARATION_NONCE: Nonce = Nonce(5 << 61);
 pub struct LogicName([u8; NAME_BYTES]);
 
 impl LogicName {
-    /// Stands for the logic of a program that names none.
+    /// Stands for the logic of a versioned program, which names none.
     pub const UNNAMED: Self = Self([0; NAME_BYTES]);
 
     /// Returns `text` as a name. Text that is not a valid name is replaced with its digest.
@@ -74,6 +76,8 @@ pub struct Declaration {
     pub name: LogicName,
     /// True if the replica has skipped blocks. Its request is then a checkpoint request too (C25).
     pub needs_state: bool,
+    /// E28: true if the replica's cluster has yet to adopt its first named logic.
+    pub is_adoption: bool,
 }
 
 /// When a declaration was made.
@@ -89,7 +93,9 @@ impl Declaration {
     /// Returns the request of the replica with the voting key `session`.
     #[must_use]
     pub fn request(self, session: PublicKey, made: Made) -> RequestBody {
-        let payload = Blob::new([MARK, &self.name.0, &made.at.0.to_le_bytes()].concat()).unwrap_or_default();
+        let mut payload = [MARK, &self.name.0, &made.at.0.to_le_bytes()].concat();
+        payload.extend(self.is_adoption.then_some(ADOPTION));
+        let payload = Blob::new(payload).unwrap_or_default();
         let operations = BoundedVec::truncated(vec![Operation { author: None, query: false, payload }]);
         RequestBody { session, nonce: first_nonce(self.needs_state).plus(made.after.0), operations }
     }
@@ -104,13 +110,14 @@ impl Declaration {
         let [Operation { author: None, query: false, payload }] = &request.operations[..] else {
             return None;
         };
-        let (name, time) = payload.strip_prefix(MARK)?.split_first_chunk()?;
+        let (name, rest) = payload.strip_prefix(MARK)?.split_first_chunk()?;
+        let (time, rest @ ([] | [ADOPTION])) = rest.split_first_chunk()? else { return None };
         let needs_state = request.nonce >= FIRST_CHECKPOINT_REQUEST_NONCE;
         let made = Made {
             after: Sequence(request.nonce.since(first_nonce(needs_state))),
-            at: WallTime(u64::from_le_bytes(time.try_into().ok()?)),
+            at: WallTime(u64::from_le_bytes(*time)),
         };
-        Some((Self { name: LogicName(*name), needs_state }, made))
+        Some((Self { name: LogicName(*name), needs_state, is_adoption: !rest.is_empty() }, made))
     }
 }
 
@@ -129,8 +136,8 @@ pub fn needs_logic(block: &Block) -> bool {
 /// The ledger's instructions to consensus, which follow from the agreed logic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LogicReport {
-    /// True if the cluster's state names the active logic.
-    pub is_agreed: bool,
+    /// True if the program or its cluster has a named logic.
+    pub is_named: bool,
     /// E25: true if this program lacks the active logic, or if fewer replicas than a quorum have
     /// it.
     pub orders_only_declarations: bool,
@@ -157,8 +164,8 @@ mod tests {
     // E24
     #[test]
     fn a_declaration_is_read_back_only_from_a_request_that_can_never_be_applied() {
-        for needs_state in [false, true] {
-            let declaration = Declaration { name: LogicName::new("one"), needs_state };
+        for (needs_state, is_adoption) in [(false, false), (true, false), (false, true)] {
+            let declaration = Declaration { name: LogicName::new("one"), needs_state, is_adoption };
             let made = Made { after: Sequence(7), at: WallTime(8) };
             let request = declaration.request(PublicKey([1; 32]), made);
             assert_eq!(Declaration::of(&request), Some((declaration, made)));

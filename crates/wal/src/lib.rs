@@ -13,5 +13,5 @@ mod recovery;
 mod replica_log;
 
 pub use blocks::LoggedBlocks;
-pub use recovery::{Executed, WalError, blocks_after, is_blank, lock_of, locked_blocks};
+pub use recovery::{Executed, WalError, blocks_after, is_blank};
 pub use replica_log::ReplicaLog;

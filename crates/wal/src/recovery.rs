@@ -5,9 +5,8 @@ use crate::blocks::BlockPositions;
 use crate::replica_log::{RECORD, ReplicaLog};
 use outvote_replica::{Record, Recovered, Voting, VotingState};
 use outvote_storage::{Damage, Disk, Log, LogEntry, StorageError, VotingStatus};
-use outvote_types::{Block, Digest, Sequence, SignedHeader, decode};
+use outvote_types::{Digest, Sequence, SignedHeader, decode};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 /// An error in reading the log.
 #[derive(Debug, thiserror::Error)]
@@ -77,46 +76,7 @@ pub fn blocks_after<D: Disk>(log: &Log<D>, executed: Sequence) -> Result<Vec<Rec
     Ok(blocks)
 }
 
-/// Returns the number and the ID of the block that the replica has locked.
-pub fn lock_of<D: Disk>(log: &Log<D>) -> Option<(Sequence, Digest)> {
-    let VotingStatus::Held(held) = log.promises() else { return None };
-    decode::<VotingState>(&held.payload).ok().map(|state| (state.high_rank.sequence, state.high_id))
-}
-
-/// Returns the chain from the block after `executed` up to the replica's lock. It is empty if the
-/// log lacks the lock or any of those blocks.
-///
-/// # Errors
-/// Fails if the disk cannot be read.
-pub fn locked_blocks<D: Disk>(
-    log: &Log<D>,
-    executed: Sequence,
-    executed_id: Digest,
-) -> Result<Vec<Arc<Block>>, StorageError> {
-    let Some((_, mut id)) = lock_of(log).filter(|(block, _)| *block > executed) else {
-        return Ok(Vec::new());
-    };
-    let logged = blocks_after(log, executed)?.into_iter().filter_map(|record| match record {
-        Record::Block(block) => Some((block.header.body.id(), block)),
-        _ => None,
-    });
-    let (mut logged, mut chain) = (logged.collect::<BTreeMap<_, _>>(), Vec::new());
-    while id != executed_id {
-        let Some(block) = logged.remove(&id) else { return Ok(Vec::new()) };
-        id = block.header.body.parent;
-        chain.push(block);
-    }
-    chain.reverse();
-    Ok(chain)
-}
-
 impl<D: Disk> ReplicaLog<D> {
-    /// Returns the underlying log, for reading it after the replica has stopped.
-    #[must_use]
-    pub fn into_log(self) -> Log<D> {
-        self.log
-    }
-
     /// Reads the whole log once. Returns the log ready for writing, the data to recover the replica
     /// from, and any damage found.
     ///

@@ -17,6 +17,8 @@ const MESSAGES: Table<(u64, u32), String> = Table::new("messages");
 struct Chat;
 
 impl StateMachine for Chat {
+    const PRIVATE: bool = false;
+
     type Command = String;
     type Output = ();
     type Query = ();
@@ -30,6 +32,14 @@ impl StateMachine for Chat {
 
     fn query(&self, (): (), _: &StateReader<'_>) -> Result<(), ()> {
         Ok(())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(MESSAGES);
     }
 }
 

@@ -65,6 +65,12 @@ async fn run_and_answer(directory: &Path, cluster: &str, stored_port: u16, store
             let rows = String::from_utf8(dump.output().unwrap().stdout).unwrap();
             (rows.lines().count() == stored.len() + 1).then_some(())
         });
+        if cluster.contains("unnamed") {
+            let outcomes = directory.join(home).join("data/outcomes");
+            outvote_testkit::until("the stored outcomes are deleted", TIMEOUT, || {
+                (!outcomes.exists()).then_some(())
+            });
+        }
     }
 }
 
@@ -138,7 +144,10 @@ async fn a_killed_cluster_without_a_named_logic_commits_its_prepared_block() {
 }
 
 /// The tutorial under the name of its logic in bbc8af1b, which gives every command the same result.
-struct KeptName;
+/// If it shouts, it stores each message in capitals, with the same result.
+struct KeptName {
+    shouts: bool,
+}
 
 impl StateMachine for KeptName {
     const PRIVATE: bool = Chat::PRIVATE;
@@ -156,6 +165,10 @@ impl StateMachine for KeptName {
         command: Command,
         state: &mut StateWriter<'_>,
     ) -> Result<(), Error> {
+        let mut command = command;
+        if let (true, Command::Send { text, .. }) = (self.shouts, &mut command) {
+            *text = text.to_uppercase();
+        }
         Chat.apply(at, command, state)
     }
 
@@ -171,8 +184,8 @@ impl StateMachine for KeptName {
         Chat.name()
     }
 
-    fn logic(&self) -> Option<Logic> {
-        Some(Logic::named("dc994cd0b1290f36"))
+    fn logic(&self) -> Logic {
+        Logic::named("dc994cd0b1290f36")
     }
 }
 
@@ -186,7 +199,8 @@ async fn a_killed_cluster_continues_with_a_program_that_keeps_the_name_of_its_lo
     let mut replicas = Vec::new();
     for home in move_to_free_ports(directory, cluster, LOGIC_PORT) {
         let home = outvote::NodeDir::new(directory.join(home));
-        let node = outvote::Node::open(home, KeptName.into_application()).unwrap();
+        let node =
+            outvote::Node::open(home, KeptName { shouts: false }.into_application()).unwrap();
         replicas.push(node.start().await.unwrap());
     }
     answer_as_ben(directory, cluster, &["first", "second"]).await;
@@ -201,4 +215,27 @@ fn a_released_backup_without_a_named_logic_or_a_state_replays() {
     let directory = unpacked(LOGIC);
     let arguments = "restore --dry-run logic/unnamed-backup";
     Process::start(MY_CHAT, directory.path(), arguments).finish(0);
+}
+
+// E28
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
+async fn the_first_program_with_a_name_is_refused_if_it_changes_a_stored_outcome() {
+    let directory = unpacked(LOGIC);
+    for cluster in ["logic/unnamed", "logic/unnamed-killed"] {
+        let [home, ..] = move_to_free_ports(directory.path(), cluster, LOGIC_PORT);
+        let home = outvote::NodeDir::new(directory.path().join(home));
+        let files = || {
+            ["data/state.redb", "data/outcomes"]
+                .map(|name| fs::read(home.root().join(name)).unwrap())
+        };
+        let before = files();
+        let node = outvote::Node::open(home.clone(), KeptName { shouts: true }.into_application());
+        let refusal = node.unwrap().start().await.unwrap_err().to_string();
+        assert!(
+            refusal.contains("(`Send`)") && refusal.contains("handles every command as before"),
+            "{refusal}"
+        );
+        assert!(files() == before);
+    }
 }

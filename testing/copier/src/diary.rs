@@ -12,7 +12,6 @@ const COUNT: Table<(), u64> = Table::new("count");
 pub struct Diary;
 
 impl StateMachine for Diary {
-    const PRIVATE: bool = true;
     const FORGET_AFTER: Option<Duration> = Some(Duration::from_secs(4));
 
     type Command = String;
@@ -33,5 +32,13 @@ impl StateMachine for Diary {
 
     fn query(&self, (): (), _: &StateReader<'_>) -> Result<(), ()> {
         Ok(())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(ENTRIES).add(COUNT);
     }
 }

@@ -59,6 +59,10 @@ impl Application for TestApplication {
             Account::Author
         }
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
 }
 
 /// Returns the rejection that a stranger gets.
@@ -100,7 +104,7 @@ impl Application for Edition {
         TestApplication.query(query, state)
     }
 
-    fn logic(&self) -> Option<Logic> {
-        Some(Logic::named(&self.name().to_string()))
+    fn logic(&self) -> Logic {
+        Logic::named(&self.name().to_string())
     }
 }

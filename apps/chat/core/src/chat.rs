@@ -175,8 +175,13 @@ impl Application for Chat {
     }
 
     /// Every release of the chat keeps all earlier rules versions (G2).
-    fn logic(&self) -> Option<Logic> {
-        Some(Logic::versioned())
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    /// Clients follow the blocks, so the chat conceals single operations, and checks each query.
+    fn is_private(&self) -> bool {
+        false
     }
 
     fn forget_after(&self, initial_rules: u16) -> Option<std::time::Duration> {

@@ -3,7 +3,7 @@
 
 use crate::common::{ADA, BOB, EVE};
 use outvote_chat::{Access, Chat, ChatAnswer, ChatError, ChatOperation, ChatQuestion};
-use outvote_ledger::{Answer, Application, Context, Sandbox, StateReader, StateWriter};
+use outvote_ledger::{Answer, Application, Context, Logic, Sandbox, StateReader, StateWriter};
 use outvote_types::{PublicKey, decode, encode};
 
 type Rows = Vec<(Vec<u8>, Vec<u8>)>;
@@ -35,6 +35,10 @@ impl Application for Spoilt {
             return Answer::done(encode(&state.prefix(&[], ROWS_MAX)));
         }
         Chat.query(query, state)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

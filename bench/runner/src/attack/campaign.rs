@@ -7,6 +7,7 @@ use super::metrics::{Span, goodput};
 use super::report::{AttackReport, GoalResult, RowReport};
 use super::rows::AttackScenario;
 use super::rows::fault_numbers;
+use crate::PublicKv;
 use crate::document::{cores, load_average, today};
 use crate::error::BenchError;
 use crate::load::recorder::Recorder;
@@ -132,7 +133,7 @@ async fn one(
 
 /// Measures a cluster's maximum throughput, in operations per second.
 pub(crate) async fn saturation(program: &Path, files: ClusterFiles) -> Result<f64, BenchError> {
-    let cluster = Cluster::start(program, "kv", files)?;
+    let cluster = Cluster::start(program, PublicKv::NAME, files)?;
     let recorder = Arc::new(Recorder::with_samples());
     let mut users = HonestLoad::saturating(&cluster.files.committee, &recorder).await?;
     users.run_for(SATURATION_WARM_UP).await?;

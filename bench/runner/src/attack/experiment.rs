@@ -11,6 +11,7 @@ use super::metrics::{
 use super::new_clients::NewClients;
 use super::report::RowReport;
 use super::rows::{AttackScenario, Attacker, Metric};
+use crate::PublicKv;
 use crate::error::BenchError;
 use crate::load::recorder::{Recorder, Sample};
 use outvote_client::CommitteeFile;
@@ -119,7 +120,7 @@ impl<'a> Experiment<'a> {
             committee = between.seen_by_clients(&files.committee);
             proxies = Some(between);
         }
-        let mut cluster = Cluster::start(setting.program, "kv", files)?;
+        let mut cluster = Cluster::start(setting.program, PublicKv::NAME, files)?;
         cluster.watch().await?;
         let bound = row.goal.hangover_s.map(Duration::from_secs_f64).unwrap_or_default();
         let recovery_timeout = setting.plan.after.max(bound);

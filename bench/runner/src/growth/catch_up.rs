@@ -3,6 +3,7 @@
 
 use super::campaign::{Environment, Measured};
 use super::record::{CatchUpRow, Rows, Skipped};
+use crate::PublicKv;
 use crate::attack::{HonestLoad, saturation};
 use crate::error::BenchError;
 use crate::load::recorder::Recorder;
@@ -51,7 +52,7 @@ async fn measure(field: &mut Environment<'_>) -> Result<CatchUpRow, BenchError> 
         Some(rate) => f64::from(rate),
         None => (saturation(field.program, field.fresh(MEMBERS)?).await? * SHARE).max(1.0).round(),
     };
-    let mut cluster = Cluster::start(field.program, "kv", field.fresh(MEMBERS)?)?;
+    let mut cluster = Cluster::start(field.program, PublicKv::NAME, field.fresh(MEMBERS)?)?;
     let recorder = Arc::new(Recorder::with_samples());
     let mut users = HonestLoad::at_rate(&cluster.files.committee, rate, &recorder).await?;
     let missed = field.plan.missed;

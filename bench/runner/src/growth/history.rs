@@ -3,6 +3,7 @@
 
 use super::campaign::{Environment, Measured};
 use super::record::{HistoryRow, HistorySample, Rows, Skipped};
+use crate::PublicKv;
 use crate::error::BenchError;
 use crate::load::loops::Schedule;
 use crate::load::recorder::Recorder;
@@ -49,7 +50,7 @@ pub(super) async fn run(field: &mut Environment<'_>) -> Measured {
 async fn measure(field: &mut Environment<'_>, row: &mut HistoryRow) -> Result<(), BenchError> {
     let files = field.fresh(MEMBERS)?;
     files.set_all(&[("retain_blocks", RETAIN_BLOCKS.to_string())])?;
-    let mut cluster = Cluster::start(field.program, "kv", files)?;
+    let mut cluster = Cluster::start(field.program, PublicKv::NAME, files)?;
     let options = Options {
         clients: CLIENTS,
         connections: 2,

@@ -3,6 +3,7 @@
 use super::campaign::Environment;
 use super::plan::ScalingSeries;
 use super::record::{LoadRow, Rows, Skipped};
+use crate::PublicKv;
 use crate::error::BenchError;
 use crate::measurements::{ThroughputReport, throughput};
 use crate::options::{Options, PAYLOAD_MIN};
@@ -109,7 +110,7 @@ async fn load(
 ) -> Result<ThroughputReport, BenchError> {
     let files = field.fresh(n)?;
     files.set_all(&options.settings())?;
-    let mut cluster = Cluster::start(field.program, "kv", files)?;
+    let mut cluster = Cluster::start(field.program, PublicKv::NAME, files)?;
     let report = throughput(&mut cluster, options, &|_| {}).await?;
     cluster.stop().await;
     Ok(report)

@@ -44,6 +44,8 @@ pub(super) fn decode_index(bytes: &[u8]) -> Option<u64> {
 pub(super) struct TypedChat;
 
 impl StateMachine for TypedChat {
+    const PRIVATE: bool = false;
+
     type Command = Post;
     type Output = u64;
     type Query = String;
@@ -59,6 +61,14 @@ impl StateMachine for TypedChat {
 
     fn query(&self, room: String, state: &StateReader<'_>) -> Result<u64, Self::Error> {
         Ok(COUNTS.get(state, &room).unwrap_or(0))
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(COUNTS).add(MESSAGES);
     }
 }
 
@@ -80,5 +90,13 @@ impl Application for BytesChat {
 
     fn query(&self, room: &[u8], state: &StateReader<'_>) -> Answer {
         Answer::done(state.get(&[b"counts/", room].concat()).unwrap_or_else(|| vec![0; 8]))
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }

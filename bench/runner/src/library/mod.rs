@@ -3,8 +3,8 @@
 //! caller, and the typed layer against bytes.
 //!
 //! `applications` implements one messaging application twice. `clusters` runs it, `callers`
-//! generates the load, and `report` computes the ratios. `watched_scan` and `replay_check` are
-//! separate, shorter benchmarks.
+//! generates the load, and `report` computes the ratios. `watched_scan` is a separate, shorter
+//! benchmark.
 //!
 //! The benchmark runs in one process. Replica processes can run only the applications in the
 //! `outvote` program, where two applications that exist only to be measured do not belong. The
@@ -17,7 +17,6 @@ mod clusters;
 mod callers;
 mod report;
 
-pub mod replay_check;
 pub mod watched_scan;
 
 pub use clusters::Clusters;

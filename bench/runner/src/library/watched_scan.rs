@@ -29,6 +29,8 @@ struct Search {
 }
 
 impl StateMachine for Search {
+    const PRIVATE: bool = false;
+
     /// The key of the first message to store, and the number of messages.
     type Command = (u32, u32);
     type Output = ();
@@ -56,6 +58,14 @@ impl StateMachine for Search {
 
     fn clone_for_queries(&self) -> Option<Self> {
         self.has_query_threads.then(|| self.clone())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(MESSAGES);
     }
 }
 

@@ -1,6 +1,6 @@
 //! The library benchmark's ratios, and a very short run of all its variants.
 
-use outvote_bench::library::{Clusters, LibraryReport, Plan, Round, measure, replay_check, watched_scan};
+use outvote_bench::library::{Clusters, LibraryReport, Plan, Round, measure, watched_scan};
 use std::time::Duration;
 
 #[test]
@@ -23,21 +23,12 @@ fn each_ratio_compares_measurements_from_the_same_round() {
 }
 
 #[test]
-fn a_drift_of_the_machine_does_not_widen_the_margin_of_the_replay_check() {
-    let text = |rounds| replay_check::to_text(&[replay_check::Load::new(1, rounds)]);
-    assert!(text(&[[100.0, 98.0], [200.0, 196.0]]).contains("| 2.0 % ± 0.0 |"));
-    assert!(text(&[[100.0, 97.0], [100.0, 99.0]]).contains("| 2.0 % ± 2.0 |"));
-}
-
-#[test]
 fn every_variant_executes_its_commands() {
     let clusters = Clusters::start().unwrap();
     let plan = Plan { rounds: 1, tasks: 50, phase: Duration::ZERO };
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let report = runtime.block_on(measure(&clusters, plan, &|_| ())).unwrap();
-    let loads = runtime.block_on(replay_check::measure(&clusters, plan)).unwrap();
     clusters.stop();
-    assert!(loads.len() == 2 && loads.iter().all(|load| load.cost.is_finite()), "{loads:?}");
     assert_eq!(report.rounds.len(), 1);
     assert!(report.comparisons.iter().all(|row| row.ratio.is_normal()), "{report:?}");
 }

@@ -34,6 +34,10 @@ impl Application for Watched {
     fn application_name(&self) -> Option<&str> {
         Chat.application_name()
     }
+
+    fn logic(&self) -> outvote::application::Logic {
+        Chat.logic()
+    }
 }
 
 /// Each released cluster with its last block and state root, as a released

@@ -1,6 +1,7 @@
 //! Tests moving a chat to a new committee with a snapshot, and rejecting invalid snapshot files.
 
 use crate::PROGRAM;
+use outvote::application::Logic;
 use outvote::{Answer, Application, Context, Embedded, Snapshot, StateReader, StateWriter};
 use outvote_testkit::{
     Demo, Ended, PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, copy_all, free_ports, history,
@@ -279,6 +280,10 @@ impl Application for Notes {
 
     fn application_name(&self) -> Option<&str> {
         Some("notes")
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -257,8 +257,7 @@ impl BlockRun<'_> {
             && !monitor.begin_command(&LoggedCommand { block, block_id, position, author, first_byte })
         {
             // The application had no chance to conceal the operation, so conceal it to be safe.
-            let checksum = self.store.end_with_checksum(&rejected_by_operators());
-            self.outcomes.push(CommandOutcome { position, author, first_byte, checksum });
+            self.end_operation(&rejected_by_operators(), &context, first_byte);
             return Ok((rejected_by_operators(), true));
         }
         let done = if self.execute_twice {
@@ -276,17 +275,23 @@ impl BlockRun<'_> {
         if let Some(what) = done.differs {
             self.alarms.push(Alarm::NotDeterministic { position: context.position, what });
         }
-        if self.monitor.is_none_or(|(monitor, _)| monitor.needs_outcomes()) {
-            let checksum = self.store.end_with_checksum(&done.answer);
-            self.outcomes.push(CommandOutcome { position, author, first_byte, checksum });
-        } else {
-            self.store.end_operation();
-        }
+        self.end_operation(&done.answer, &context, first_byte);
         if let Some(message) = done.panic {
             self.alarms.push(Alarm::Panicked { position: context.position, message });
         }
         self.room.take(&done.answer, done.reading);
         Ok((done.answer, done.is_concealed))
+    }
+
+    /// Makes the current operation's writes final.
+    fn end_operation(&mut self, answer: &Answer, context: &Context, first_byte: Option<u8>) {
+        if self.monitor.is_some_and(|(monitor, _)| monitor.needs_outcomes(self.sequence)) {
+            let Context { position, author, .. } = *context;
+            let checksum = self.store.end_with_checksum(answer);
+            self.outcomes.push(CommandOutcome { position, author, first_byte, checksum });
+        } else {
+            self.store.end_operation();
+        }
     }
 }
 

@@ -231,7 +231,7 @@ impl Executor {
             results: Vec::with_capacity(operations),
             leaves: Vec::with_capacity(operations),
             alarms: Vec::new(),
-            outcomes: Vec::with_capacity(operations),
+            outcomes: Vec::new(),
         };
         self.charges.has_fired_timer = fires_timers && run.fire_timers(operations)?;
         let parent = self.executed.header.as_ref().map(|parent| (parent.body.epoch, parent.body.view));
@@ -244,9 +244,7 @@ impl Executor {
             let after = session.session.leaf_bytes();
             self.sessions.replace_leaves(before, after);
         }
-        if run.monitor.is_some_and(|(monitor, _)| !monitor.end_block(header.sequence, id, &run.outcomes))
-            && !injected_bugs::is_on(Bug::ChangedOutcomeKept)
-        {
+        if run.monitor.is_some_and(|(monitor, _)| !monitor.end_block(header.sequence, id, &run.outcomes)) {
             return Err(ExecutionError::Stopped);
         }
         // Build the full Merkle tree, because each operation's client needs a proof.

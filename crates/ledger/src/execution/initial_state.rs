@@ -5,8 +5,8 @@ use crate::execution::Executor;
 use crate::execution::block_run::message_of;
 use crate::execution::sandbox::empty_store;
 use crate::state::{BackendError, Key, Store, Value};
+use outvote_application::Application;
 use outvote_application::host::{self, Fault, FaultCell};
-use outvote_application::{Application, Logic};
 use outvote_types::{Answer, Committee, Digest, Sequence, encode};
 use std::cell::Cell;
 use std::ops::Range;
@@ -34,7 +34,7 @@ pub fn was_created_with_rules(first: &Committee) -> bool {
 /// Returns true if a program that names its logic has created the cluster with this first
 /// committee.
 #[must_use]
-pub fn was_created_with_logic(first: &Committee) -> bool {
+pub(super) fn was_created_with_logic(first: &Committee) -> bool {
     matches!(&first.genesis_salt[PROGRAM_MARK_AT], LOGIC_MARK | RULES_AND_LOGIC_MARK)
 }
 
@@ -61,7 +61,7 @@ impl InitialState {
         let outcome = catch_unwind(AssertUnwindSafe(|| {
             application.init(&mut host::writer(&mut store, &faults, &is_concealed, None));
         }));
-        let has_logic = application.logic().and_then(Logic::name).is_some();
+        let has_logic = application.logic().name().is_some();
         let program_mark = match (application.rules_switch().is_some(), has_logic) {
             (false, false) => None,
             (true, false) => Some(RULES_MARK),

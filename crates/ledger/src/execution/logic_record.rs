@@ -100,9 +100,12 @@ impl LogicRecord {
     }
 
     /// E28: returns the first record of a cluster that was founded without a named logic, if all
-    /// members declare the same name in `block`. Otherwise a member may run a release that would
-    /// not write the record.
-    pub(crate) fn adopted_in(block: &Block, committee: &Committee, origin: SequenceOffset) -> Option<Self> {
+    /// members declare the same name in `block`. Stored blocks of 0.1.5 adopt a logic in this way.
+    pub(crate) fn adopted_by_all_in(
+        block: &Block,
+        committee: &Committee,
+        origin: SequenceOffset,
+    ) -> Option<Self> {
         let record = Self::default().after(block, committee, origin)?;
         let name = record.active.filter(|name| *name != LogicName::UNNAMED)?;
         (record.count(name, committee) == committee.members.len()).then_some(record)

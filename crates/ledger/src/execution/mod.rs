@@ -20,7 +20,7 @@ mod successes;
 mod timers;
 
 pub use executor::{Executor, ExecutorConfig, Reading};
-pub use initial_state::{InitialState, was_created_with_logic, was_created_with_rules};
+pub use initial_state::{InitialState, was_created_with_rules};
 pub use monitor::{CommandOutcome, LoggedCommand, Monitor};
 pub use outvote_application::{Application, Context};
 pub use sandbox::Sandbox;

@@ -48,17 +48,13 @@ pub trait Monitor: Send + Sync {
     /// Called when the application stops the replica, for example for lack of the active rules.
     fn on_stop(&self, _message: &str) {}
 
-    /// Returns false to skip the commands' checksums. Only the benchmark of their cost does that.
-    fn needs_outcomes(&self) -> bool {
-        true
-    }
+    /// E28: returns true if an earlier release has stored the outcomes of this block. Only then are
+    /// its commands' checksums computed.
+    fn needs_outcomes(&self, block: Sequence) -> bool;
 
     /// Called after a block's last command, before any of its results is released. Returns false
-    /// if the block had other outcomes before. Execution then stops, and stores nothing (E19).
+    /// if the block had other outcomes before. Execution then stops, and stores nothing (E28).
     fn end_block(&self, block: Sequence, id: Digest, outcomes: &[CommandOutcome]) -> bool;
-
-    /// Called when no restart will execute the blocks before `below` again.
-    fn release_outcomes(&self, below: Sequence);
 
     /// Called when the state has proved to be wrong, and so may all earlier outcomes be (C4).
     fn forget_outcomes(&self);

@@ -36,6 +36,10 @@ const ADVICE: &str = "Take the time from `context.time`, use `BTreeMap` instead 
 ///     fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
 ///         Answer::done(state.get(b"last").unwrap_or_default())
 ///     }
+///
+///     fn logic(&self) -> outvote_ledger::Logic {
+///         outvote_ledger::Logic::versioned()
+///     }
 /// }
 ///
 /// let (mut sandbox, ada) = (Sandbox::new(Echo), PublicKey([1; 32]));

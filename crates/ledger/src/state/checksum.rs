@@ -1,7 +1,7 @@
-//! The checksum of one operation's result and writes (E19), which is a CRC-32.
+//! The checksum of one operation's result and writes, which is a CRC-32.
 //!
-//! A replica only compares it with its own record, to notice that its program has changed. It is
-//! neither signed nor cryptographic. Replicas store it, so its input must never change.
+//! Releases up to 0.1.5 have stored it, and a replica compares it once, before its cluster adopts a
+//! named logic (E28). Its input must therefore never change.
 
 use crate::state::store::Store;
 use crc32fast::Hasher;

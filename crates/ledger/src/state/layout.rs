@@ -7,6 +7,7 @@
 //! | `00 i bucket key` | The bucket index, which lists each bucket's keys with empty values | no |
 //! | `00 k key` | An author that has had a successful command, with an empty value | no |
 //! | `01 a` | The limits shared by all sessions | yes |
+//! | `01 d` | The logic that each member has declared, until the cluster adopts one | yes |
 //! | `01 s key` | A session | yes |
 //! | `01 h key nonce` | A held request | yes |
 //! | `01 l` | The active logic, and the logic that each member has declared | yes |
@@ -106,6 +107,7 @@ pub(crate) fn is_held(key: &[u8]) -> bool {
 }
 
 pub(crate) const LOGIC: &[u8] = b"\x01l";
+pub(crate) const ADOPTION: &[u8] = b"\x01d";
 
 pub(crate) const TIMER_COUNTS: &[u8] = b"\x01tc";
 /// The start and exclusive end of the key range that holds the timers in the order of firing.

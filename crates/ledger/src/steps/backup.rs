@@ -37,7 +37,7 @@ impl<T> Ledger<T> {
         {
             return Ok(Some(BackupBase::Stable(Arc::clone(state), manifest.certificate)));
         }
-        // E19: no program may be able to replay blocks that two programs have executed in turn.
+        // E23: no program may be able to replay blocks that two programs have executed in turn.
         let has_executed_all = self.executor.opened_at == Sequence(0)
             && self.executor.logic.record.as_ref().is_none_or(|record| record.switches <= 1);
         if has_executed_all

@@ -1,7 +1,7 @@
-//! E20: brings the next checkpoint forward after a start between two checkpoints.
+//! C27: brings the next checkpoint forward after a start between two checkpoints.
 //!
-//! Another program may have executed the latest blocks, so a peer that has missed them may be
-//! unable to compute this state. Only a checkpoint lets the peer notice that, and copy the state.
+//! Such a replica has no checkpoint that a peer could copy or that a backup could start from, and
+//! an idle cluster would never take one.
 
 use super::Ledger;
 use outvote_types::Sequence;
@@ -12,8 +12,7 @@ use outvote_types::injected_bugs::{self, Bug};
 pub(super) enum EarlyCheckpoint {
     /// This process has executed all blocks since the last checkpoint that peers can copy.
     Unnecessary,
-    /// An unchanged program also starts between checkpoints, for example after saving a snapshot
-    /// file. It should add no blocks without a reason.
+    /// The replica adds no block until a peer or a backup needs the checkpoint.
     OnRequest,
     Requested,
 }

@@ -53,7 +53,7 @@ impl<T> Ledger<T> {
         }
         let fires_timer = self.forgetting.is_some()
             && self.executor.next_timer()?.is_some_and(|due| due <= ordered.header().time);
-        let was_agreed = self.executor.is_logic_agreed();
+        let was_agreed = self.executor.logic.record.is_some();
         let mut result = self.executor.execute_block(ordered.id, &ordered.block)?;
         let header = ordered.header();
         let requests = self.executor.charge_block(&ordered.block, &result.results)?;
@@ -64,7 +64,6 @@ impl<T> Ledger<T> {
             requests.retain(|request| self.executor.may_resubmit(request));
             !requests.is_empty()
         });
-        due.extend(self.collect_announcements(&ordered.block));
         if self.executor.logic.switched_at == Some(sequence) {
             self.logic.forget_announcements();
             // E28: a replica that has just caught up may have executed the blocks from before the

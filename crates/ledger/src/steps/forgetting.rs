@@ -165,7 +165,6 @@ impl<T> Ledger<T> {
             self.require_savepoint_if_needed();
         }
         // C3: the checkpoint's own block stays, because it may be the locked one.
-        self.executor.monitor.iter().for_each(|monitor| monitor.release_outcomes(checkpoint));
         self.out.push(Output::EraseLog { below: checkpoint });
         self.rewrite = Some(Rewrite::required(self.now, horizon.sequence));
         Ok(())

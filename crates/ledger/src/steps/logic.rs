@@ -2,14 +2,11 @@
 
 use super::Ledger;
 use crate::execution::declarations_in;
+use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::logic::{Declaration, LogicName, LogicReport, Made};
-use outvote_types::{Block, FromLedger, Instant, PublicKey, ReplicaId, Request, Sequence};
+use outvote_types::{Block, FromLedger, PublicKey, ReplicaId, Sequence};
 use std::collections::BTreeMap;
 
-/// E28: the pause between two attempts to get all declarations into one block. It doubles, because
-/// a lying leader can keep them apart.
-const PAUSE_MIN_US: u64 = 100_000;
-const PAUSE_MAX_US: u64 = 60_000_000;
 /// E26: the number of a peer's changes of program after which a waiting replica fetches the state
 /// at once. After further ones, it waits for its own next declaration.
 const CHANGES_FOLLOWED: u8 = 8;
@@ -23,7 +20,8 @@ pub struct LogicPosition {
     pub is_agreed: bool,
     /// The active logic in this replica's state.
     pub active: Option<LogicName>,
-    /// True if that state shows that fewer members than a quorum have the active logic.
+    /// True if that state shows that fewer members than a quorum have the active logic, or if the
+    /// cluster has yet to adopt one.
     pub is_paused: bool,
     /// The last executed block, if later ones were skipped.
     pub skips_after: Option<Sequence>,
@@ -37,20 +35,17 @@ pub(super) struct LogicSwitch {
     has_skipped: bool,
     reported: LogicReport,
     /// Each member's latest declaration that the state does not record, because it was in a skipped
-    /// block, or because the cluster does not agree on its logic yet (E28).
+    /// block.
     announced: BTreeMap<PublicKey, Announcement>,
     /// An own declaration that was made before this block is a replay.
     next_own: Sequence,
     /// How often each peer has declared another logic in a skipped block.
     changes: BTreeMap<PublicKey, u8>,
-    /// E28: the earliest time of the next attempt, and the pause before it.
-    next_attempt: (Instant, u64),
 }
 
 struct Announcement {
     name: LogicName,
     made_after: Sequence,
-    request: Request,
 }
 
 impl LogicSwitch {
@@ -115,6 +110,7 @@ impl<T> Ledger<T> {
     fn is_paused(&self) -> bool {
         let agreed = self.executor.logic.record.as_ref().zip(self.executor.next_committee());
         agreed.is_some_and(|(record, committee)| record.is_paused(committee))
+            || (self.executor.is_adopting_logic() && !injected_bugs::is_on(Bug::OrdersBeforeAdoption))
     }
 
     /// E26: skips `block` if this program cannot execute it, and returns true if it did.
@@ -133,9 +129,13 @@ impl<T> Ledger<T> {
     /// Tells consensus if its instructions have changed.
     pub(super) fn report_logic(&mut self) {
         let Some(position) = self.logic_position() else { return };
-        let declaration = Declaration { name: position.own, needs_state: self.logic.has_skipped };
+        let declaration = Declaration {
+            name: position.own,
+            needs_state: self.logic.has_skipped,
+            is_adoption: !position.is_agreed,
+        };
         let report = LogicReport {
-            is_agreed: position.is_agreed,
+            is_named: true,
             orders_only_declarations: position.is_paused || self.executor.lacks_logic(),
             declaration: self.must_declare().then_some(declaration),
         };
@@ -148,26 +148,12 @@ impl<T> Ledger<T> {
         let Some(committee) = self.executor.next_committee() else { return false };
         let Some(me) = committee.member(self.config.me) else { return false };
         let own = self.executor.logic.own;
-        match &self.executor.logic.record {
-            // A membership change can complete a quorum, but only a declaration causes the switch.
-            Some(record) => {
-                self.logic.has_skipped
-                    || record.name_of(&me.consensus_key) != Some(own)
-                    || record.due(committee).is_some()
-            }
-            None => self.announced_by(&me.consensus_key).is_none() || self.all_announcements().is_some(),
-        }
-    }
-
-    /// Returns a member's latest declaration if it names this program's logic.
-    fn announced_by(&self, key: &PublicKey) -> Option<&Request> {
-        let announcement = self.logic.announced.get(key)?;
-        (announcement.name == self.executor.logic.own).then_some(&announcement.request)
-    }
-
-    fn all_announcements(&self) -> Option<Vec<&Request>> {
-        let members = &self.executor.next_committee()?.members;
-        members.iter().map(|member| self.announced_by(&member.consensus_key)).collect()
+        // A membership change can complete a quorum, but only a declaration causes the switch.
+        self.executor.logic.declared().is_none_or(|record| {
+            self.logic.has_skipped
+                || record.name_of(&me.consensus_key) != Some(own)
+                || record.due(committee).is_some()
+        })
     }
 
     /// E26: returns true if `block` has this replica's latest declaration, or shows that a peer has
@@ -193,42 +179,20 @@ impl<T> Ledger<T> {
     /// Returns the logic that a member has last declared.
     fn known_name(&self, key: &PublicKey) -> Option<LogicName> {
         let announced = self.logic.announced.get(key).map(|announcement| announcement.name);
-        announced.or_else(|| self.executor.logic.record.as_ref()?.name_of(key))
+        announced.or_else(|| self.executor.logic.declared()?.name_of(key))
     }
 
-    /// Returns true if `block` has a member's declaration.
-    fn note_declarations(&mut self, block: &Block) -> bool {
-        let Some(committee) = self.executor.next_committee() else { return false };
-        let mut has_any = false;
+    /// Notes the members' declarations in a skipped block.
+    fn note_declarations(&mut self, block: &Block) {
+        let Some(committee) = self.executor.next_committee() else { return };
         for (request, declaration, Made { after: made_after, .. }) in declarations_in(block, committee) {
-            has_any = true;
             // Anybody can replay an older declaration.
             let known = self.logic.announced.get(&request.body.session);
             if known.is_none_or(|known| known.made_after <= made_after) {
-                let announcement =
-                    Announcement { name: declaration.name, made_after, request: request.clone() };
+                let announcement = Announcement { name: declaration.name, made_after };
                 self.logic.announced.insert(request.body.session, announcement);
             }
         }
-        has_any
-    }
-
-    /// E28: notes the declarations in a block that was just executed. Returns those of all members
-    /// if they should be submitted together.
-    pub(super) fn collect_announcements(&mut self, block: &Block) -> Option<Vec<Request>> {
-        let logic = &self.executor.logic;
-        if logic.record.is_some() || logic.own == LogicName::UNNAMED {
-            return None;
-        }
-        let has_any = self.note_declarations(block);
-        let (due, pause_us) = self.logic.next_attempt;
-        if !has_any || self.now < due {
-            return None;
-        }
-        let all = self.all_announcements()?.into_iter().cloned().collect();
-        let pause_us = (2 * pause_us).clamp(PAUSE_MIN_US, PAUSE_MAX_US);
-        self.logic.next_attempt = (self.now.plus(pause_us), pause_us);
-        Some(all)
     }
 
     /// Returns the block that queued queries may ask for. Without the active logic that is none,

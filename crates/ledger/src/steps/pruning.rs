@@ -9,7 +9,6 @@ impl<T> Ledger<T> {
         let below = self.executor.restarts_at().next().min(self.retain_from);
         if below > self.released {
             self.released = below;
-            self.executor.monitor.iter().for_each(|monitor| monitor.release_outcomes(below));
             self.out.push(Output::ReleaseLog { below });
         }
     }

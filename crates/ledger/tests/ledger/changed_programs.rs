@@ -1,4 +1,4 @@
-//! Tests the approval of newer rules (E17) and the checksums of outcomes (E19).
+//! Tests the approval of newer rules (E17) and the checksums of stored outcomes (E28).
 
 use crate::common::{Bench, request};
 use crate::epoch_changes::first_committee;
@@ -18,13 +18,16 @@ impl Monitor for Recorded {
         outcomes.iter().map(|outcome| outcome.checksum).eq([self.0])
     }
 
+    fn needs_outcomes(&self, _: Sequence) -> bool {
+        true
+    }
+
     fn begin_command(&self, _: &LoggedCommand) -> bool {
         true
     }
 
     fn begin_query(&self) {}
     fn end_call(&self) {}
-    fn release_outcomes(&self, _: Sequence) {}
     fn forget_outcomes(&self) {}
 }
 
@@ -33,7 +36,7 @@ fn replay(bench: &mut Bench, command: &str, checksum: u32) -> Result<Digest, Exe
     bench.executor.dry_run(&bench.chain.block(vec![request]), Arc::new(Recorded(checksum)))
 }
 
-/// Replicas and backups store these values, which were computed with Python's `zlib.crc32`.
+/// Earlier releases have stored these values, which were computed with Python's `zlib.crc32`.
 const CHECKSUMS: [(&str, u32); 6] = [
     ("put key value", 0x7670_e13e),
     ("put key", 0xefb1_bb30),

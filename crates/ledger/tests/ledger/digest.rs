@@ -4,7 +4,7 @@
 use crate::common::{Bench, Chain, assert_index_is_exact, config, open, request};
 use outvote_ledger::state::lthash::{LtHash, bucket_of, state_root};
 use outvote_ledger::{
-    Answer, Application, Backend, Context, Executor, HashMemo, MemoryBackend, StateReader, StateWriter,
+    Answer, Application, Backend, Context, Executor, HashMemo, Logic, MemoryBackend, StateReader, StateWriter,
 };
 use outvote_types::{Block, Digest, Request};
 use proptest::prelude::*;
@@ -139,6 +139,10 @@ impl Application for Raw {
         let (from, to) = query[2..].split_at(usize::from(query[1]));
         let pairs = state.range(from, to, usize::from(query[0]));
         Answer::done(pairs.into_iter().flat_map(|(key, value)| [&key[..], &[9], &value].concat()).collect())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

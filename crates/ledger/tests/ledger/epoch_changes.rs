@@ -2,7 +2,8 @@
 
 use crate::common::{Chain, config, request};
 use outvote_ledger::{
-    Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, Reading, StateReader, StateWriter,
+    Answer, Application, Context, Executor, ExecutorConfig, Logic, MemoryBackend, Reading, StateReader,
+    StateWriter,
 };
 use outvote_types::{
     Block, BoundedVec, Change, Committee, Epoch, Member, Mode, Parameters, PublicKey, ReplicaId, Sequence,
@@ -19,6 +20,10 @@ impl Application for Census {
 
     fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
         Answer::done(vec![state.members().unwrap().committee.members.len() as u8])
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -3,7 +3,9 @@
 
 use crate::common::{Chain, Words, config, request};
 use crate::hindered_transfers::{Seen, Watched};
-use outvote_ledger::{Answer, Application, Context, Executor, MemoryBackend, StateReader, StateWriter};
+use outvote_ledger::{
+    Answer, Application, Context, Executor, Logic, MemoryBackend, StateReader, StateWriter,
+};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -48,6 +50,10 @@ impl Application for Between {
         let (from, to) = std::str::from_utf8(query).unwrap().split_once(' ').unwrap();
         let found = state.range(from.as_bytes(), to.as_bytes(), 9);
         Answer::done(found.len().to_string().into_bytes())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 
@@ -114,6 +120,10 @@ impl Application for Bytes {
         let read = if query.len() > 3 { StateReader::range_rev } else { StateReader::range };
         let pairs = read(state, &query[..1], &query[1..2], usize::from(query[2]));
         Answer::done(pairs.into_iter().flat_map(|(key, value)| [key, value].concat()).collect())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::common::{Bench, Chain, Words, config, request};
 use outvote_ledger::{
-    Answer, Application, Context, Executor, MemoryBackend, Reading, StateReader, StateWriter,
+    Answer, Application, Context, Executor, Logic, MemoryBackend, Reading, StateReader, StateWriter,
 };
 use outvote_types::Digest;
 use std::sync::Arc;
@@ -27,6 +27,10 @@ impl Application for Everything {
         );
         let all = format!("{:?}", (values, ranges, state.time(), state.caller()));
         Answer::done(Digest::of(all.as_bytes()).0.to_vec())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -52,7 +52,7 @@ fn a_restart_does_not_undo_a_state_that_was_saved_and_then_frozen() {
     assert_eq!(opened_with(&backend, 4).executor().executed(), Sequence(1));
 }
 
-// E20, C27
+// C27
 #[test]
 fn a_start_between_checkpoints_requests_one_checkpoint() {
     for (interval, keeps_savepoint, expected) in

@@ -2,8 +2,8 @@
 
 use crate::common::{Bench, Words, code, kinds, request};
 use outvote_ledger::{
-    Alarm, Answer, Application, Backend, Context, Executor, InitialState, Members, StateReader, StateWriter,
-    Writes,
+    Alarm, Answer, Application, Backend, Context, Executor, InitialState, Logic, Members, StateReader,
+    StateWriter, Writes,
 };
 use outvote_types::{
     BoundedVec, Committee, Epoch, Member, Mode, Parameters, PlannedBlock, PublicKey, ResultKind, WallTime,
@@ -49,6 +49,10 @@ impl Application for Timers {
         let (time, sequence, key) = Default::default();
         let context = Context { time, sequence, position: 0, session: key, author: key };
         self.apply(&context, self.0.as_bytes(), state);
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -1,4 +1,4 @@
-//! E20: decides when a new machine whose state differs from the members' copies a checkpoint.
+//! H3: decides when a new machine whose state differs from the members' copies a checkpoint.
 //!
 //! The blocks after an old checkpoint may stem from another program, so the state can differ again.
 //! If it also differs after a checkpoint that covers those blocks, this machine's program is wrong.

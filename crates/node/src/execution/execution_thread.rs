@@ -5,16 +5,14 @@ use super::fetch_queues::{FetchQueues, PeerFetch};
 use super::lent_views::{Borrower, LendAt, LentViews};
 use super::scheduled_queries::{ScheduledQueries, ScheduledQuery};
 use super::{
-    ExecutionOutputs, LogicWatch, QueryThreads, RejectedTimers, SlowQueries, Watches, alarms,
-    checkpoint_copy, leftovers,
+    ExecutionOutputs, LogicWatch, QueryThreads, RejectedTimers, SlowQueries, Watches, alarms, leftovers,
 };
-use crate::process::{Activity, Clock, NOT_A_MEMBER, NodeError, ReplyPolicy, SharedStatus};
+use crate::process::{Activity, Clock, NOT_A_MEMBER, NodeError, ReplyPolicy, SharedStatus, stored_outcomes};
 use crate::status::is_nearly_used_up;
 use outvote_admission::Debt;
 use outvote_ledger::{
     ArchivedBlock, ExecutionError, Input, Ledger, LookupResult, Output, Reading, ReadyQuery, SessionState,
 };
-use outvote_storage::{Log, RealDisk};
 use outvote_types::{
     Answer, Committee, FromLedger, PublicKey, Quorum, ReplicaId, Sequence, ToLedger, WallTime,
 };
@@ -50,8 +48,6 @@ pub(crate) enum ExecutionJob {
     Replay(Sequence),
     /// Exit the thread. Any unflushed state can be recovered from the log.
     Stop,
-    /// Like `Stop`, at the end of a clean stop. The thread returns this sealed log (E22).
-    Finish(Box<Log<RealDisk>>),
 }
 
 type LedgerWork = Box<dyn FnOnce(&mut Ledger<LookupCallback>) -> Result<(), ExecutionError> + Send>;
@@ -168,9 +164,8 @@ impl ExecutionThread {
         Ok(())
     }
 
-    /// Runs until told to stop, and returns the log after a clean stop. A database error stops the
-    /// node.
-    pub(crate) fn run(&mut self, jobs: &Receiver<ExecutionJob>) -> Result<Option<Log<RealDisk>>, NodeError> {
+    /// Runs until told to stop. A database error stops the node.
+    pub(crate) fn run(&mut self, jobs: &Receiver<ExecutionJob>) -> Result<(), NodeError> {
         loop {
             if let Some(threads) = &mut self.query_threads {
                 threads.tick(self.clock.now());
@@ -185,15 +180,10 @@ impl ExecutionThread {
                 self.step(query)?;
             }
             match jobs.recv_timeout(self.sleep()) {
-                Ok(ExecutionJob::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(None),
-                Ok(ExecutionJob::Finish(log)) => return Ok(Some(*log)),
+                Ok(ExecutionJob::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
                 Ok(ExecutionJob::Step(Input::FromOrdering(ToLedger::Ordered(ordered)))) => {
-                    self.policy
-                        .missed_upgrade
-                        .wait_before(ordered.block.header.body.sequence, self.replay_until);
                     let time = ordered.block.header.body.time;
                     self.step(Input::FromOrdering(ToLedger::Ordered(ordered)))?;
-                    self.record_digest_for_peers();
                     self.sample_digest(time)?;
                     self.leading.on_block(self.clock.now());
                     self.answer_scheduled()?;
@@ -207,8 +197,10 @@ impl ExecutionThread {
                     self.step(Input::Tick)?;
                 }
                 Ok(ExecutionJob::Step(input)) => {
-                    if matches!(input, Input::FromOrdering(ToLedger::StableLogged(_))) {
-                        checkpoint_copy::delete(&self.data);
+                    if matches!(input, Input::FromOrdering(ToLedger::StableLogged(_)))
+                        && !self.ledger.executor().is_adopting_logic()
+                    {
+                        stored_outcomes::delete(&self.data);
                     }
                     self.sinks.flush_to_consensus();
                     self.step(input)?;
@@ -241,15 +233,6 @@ impl ExecutionThread {
                     self.step(Input::Tick)?;
                 }
             }
-        }
-    }
-
-    /// E21: records the state after each block for which a peer may report its own.
-    fn record_digest_for_peers(&mut self) {
-        if self.policy.missed_upgrade.needs_digest(self.ledger.executor().executed())
-            && let Some((at, digest)) = self.ledger.state_digest()
-        {
-            self.status.comparison().record_own(at, digest);
         }
     }
 

@@ -7,8 +7,8 @@ use crate::process::{DataLock, DiskWatch, NodeError};
 use outvote_crypto::CommitteeChain;
 use outvote_ledger::steps::FLUSH_BLOCKS;
 use outvote_ledger::{
-    Answer, Application, Archive, Context, Executor, ExecutorConfig, Ledger, LedgerConfig, PendingBlocks,
-    StateReader, StateWriter,
+    Answer, Application, Archive, Context, Executor, ExecutorConfig, Ledger, LedgerConfig, Logic,
+    PendingBlocks, StateReader, StateWriter,
 };
 use outvote_storage::StateStore;
 use outvote_types::{Quorum, ReplicaId, SequenceOffset};
@@ -24,6 +24,10 @@ impl Application for Absent {
 
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         unreachable!("the real application answers the queries")
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -6,7 +6,6 @@ mod alarms;
 mod archive_store;
 mod audit_thread;
 mod backend;
-pub(crate) mod checkpoint_copy;
 mod committer;
 mod execution_thread;
 mod fair_queue;

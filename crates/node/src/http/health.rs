@@ -114,13 +114,9 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
         let message = "this replica waits for the cluster to switch to its program's logic";
         return Err(ApiError::unavailable(message, "the operator command `status` says who must upgrade"));
     }
-    if me.repairing || health.handle.is_upgrade_suspected() {
+    if me.repairing {
         return Err(ApiError::unavailable(
-            if me.repairing {
-                "this replica is repairing its state"
-            } else {
-                "this replica is checking its state"
-            },
+            "this replica is repairing its state",
             "use another replica in the meantime",
         ));
     }

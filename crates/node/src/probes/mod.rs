@@ -1,15 +1,12 @@
 //! Entry points for fuzzers, tests and benchmarks only: a decoder for archived blocks, the HTTP
-//! server without a replica, direct access to the blob service, the replay check, and a start that
-//! is interrupted.
+//! server without a replica, direct access to the blob service, and a start that is interrupted.
 
 mod blob_service;
 mod http_side;
-mod replay_cost;
 
 pub use crate::recovery::interrupt_start;
 pub use blob_service::TestBlobService;
 pub use http_side::HttpSide;
-pub use replay_cost::set_replay_check;
 
 use crate::process::Identity;
 use crate::serving::{ServingState, SharedMembership};

@@ -9,17 +9,17 @@
 
 use super::command_records::{CommandName, CommandRecords, CommandStage, Progress};
 use super::status::{ExecutionStatus, Stall};
+use super::stored_outcomes::{self, BlockOutcomes, StoredOutcomes};
 use super::{NodeError, locked};
-use crate::legacy::{Checks, OutcomeCheck, Outcomes};
-use outvote_directory::ReplicaFile;
+use outvote_directory::{Remedy, ReplicaFile};
 use outvote_ledger::execution::CommandOutcome;
 use outvote_ledger::{LoggedCommand, Monitor};
 use outvote_types::{Digest, Sequence, encode};
 use outvote_util::os::{FileAt as _, UnixMode as _};
 use std::fs::{File, OpenOptions};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
@@ -44,7 +44,15 @@ pub(crate) struct CommandMonitor {
     /// Counts the starts and the ends of calls, so it is odd during a call.
     calls: AtomicU64,
     recorder: Mutex<Recorder>,
-    check: Mutex<OutcomeCheck>,
+    /// The path of `data/`.
+    data: PathBuf,
+    /// E28: the outcomes that the program must reproduce.
+    outcomes: StoredOutcomes,
+    are_outcomes_forgotten: AtomicBool,
+    /// Names the command that has had another outcome.
+    changed: Mutex<Option<String>>,
+    /// The message with which the application has stopped the replica.
+    stop_message: Mutex<Option<String>>,
     /// The last stall with its value of `calls`. This lock is never held during a write.
     stall: Mutex<Option<(u64, Stall)>>,
 }
@@ -81,66 +89,89 @@ impl CommandMonitor {
     ///
     /// # Errors
     /// Fails if the list of rejected commands is unreadable or invalid.
-    pub(crate) fn open(
-        home: &Path,
-        is_private: bool,
-        variants: Vec<String>,
-        checks: Checks,
-    ) -> Result<Arc<Self>, NodeError> {
-        Self::new(home, is_private, variants, Outcomes::read(home)?, checks, false)
-    }
-
-    /// Creates a monitor that writes nothing, and only collects the changed commands.
-    pub(crate) fn for_dry_run(
-        home: &Path,
-        variants: Vec<String>,
-        checks: Checks,
-    ) -> Result<Arc<Self>, NodeError> {
-        Self::new(home, true, variants, Outcomes::read(home)?, checks, true)
-    }
-
-    /// Like `for_dry_run`, but takes the outcomes from this monitor instead of reading them again.
-    pub(crate) fn copy_for_dry_run(&self, home: &Path) -> Result<Arc<Self>, NodeError> {
-        let outcomes = self.check().outcomes.copy();
-        Self::new(home, true, self.variants.clone(), outcomes, self.checks(), true)
-    }
-
-    fn new(
-        home: &Path,
-        is_private: bool,
-        variants: Vec<String>,
-        outcomes: Outcomes,
-        checks: Checks,
-        is_dry_run: bool,
-    ) -> Result<Arc<Self>, NodeError> {
-        let (records, path) =
-            (CommandRecords::read(home)?, (!is_dry_run).then(|| home.join(ReplicaFile::RunningCommand)));
-        let has_rejection = |block| records.rejected.iter().any(|(at, _)| *at == block);
-        let check = Mutex::new(OutcomeCheck::new(home, outcomes, has_rejection, checks, is_dry_run));
+    pub(crate) fn open(home: &Path, is_private: bool, variants: Vec<String>) -> Result<Self, NodeError> {
+        let records = CommandRecords::read(home)?;
+        let path = Some(home.join(ReplicaFile::RunningCommand));
         let recorder =
             Recorder { path, file: None, idle: records.progress, current: None, started_in_block: 0 };
-        let (calls, recorder, stall) = (AtomicU64::new(0), Mutex::new(recorder), Mutex::new(None));
-        Ok(Arc::new(Self { check, records, is_private, variants, calls, recorder, stall }))
+        Ok(Self {
+            records,
+            is_private,
+            variants,
+            calls: AtomicU64::new(0),
+            recorder: Mutex::new(recorder),
+            data: home.join(ReplicaFile::DataFolder),
+            outcomes: StoredOutcomes::new(),
+            are_outcomes_forgotten: AtomicBool::new(false),
+            changed: Mutex::new(None),
+            stop_message: Mutex::new(None),
+            stall: Mutex::new(None),
+        })
     }
 
-    /// Locks the comparison of outcomes. No block can end in the meantime.
-    pub(crate) fn check(&self) -> MutexGuard<'_, OutcomeCheck> {
-        locked(&self.check)
+    /// Makes the monitor record nothing on disk.
+    pub(crate) fn for_dry_run(self) -> Self {
+        locked(&self.recorder).path = None;
+        self
     }
 
-    /// Returns whether the checks for released applications apply.
-    pub(crate) fn checks(&self) -> Checks {
-        self.check().checks
+    /// E28: makes the monitor stop at a command whose outcome differs from the one stored in `home`.
+    pub(crate) fn comparing_outcomes(mut self, home: &Path) -> Result<Self, NodeError> {
+        let has_rejection = |block| self.records.rejected.iter().any(|(at, _)| *at == block);
+        self.outcomes = stored_outcomes::read(home, has_rejection)?;
+        Ok(self)
     }
 
-    /// Returns the last block whose outcomes an earlier process has recorded.
-    pub(crate) fn last_recorded(&self) -> Sequence {
-        self.check().outcomes.earlier.keys().next_back().copied().unwrap_or_default()
+    pub(crate) fn has_outcomes(&self) -> bool {
+        !self.outcomes.is_empty()
+    }
+
+    pub(crate) fn outcomes_of(&self, block: Sequence) -> Option<&BlockOutcomes> {
+        self.outcomes.get(&block).filter(|_| !self.are_outcomes_forgotten.load(Ordering::Relaxed))
+    }
+
+    /// Names the command that has had another outcome than the stored one.
+    pub(crate) fn changed_command(&self) -> Option<String> {
+        locked(&self.changed).clone()
+    }
+
+    /// Returns the reason why this monitor or the application has stopped the execution.
+    pub(crate) fn refusal(&self) -> Option<NodeError> {
+        if let Some(message) = locked(&self.stop_message).clone() {
+            return Some(NodeError::Config { path: self.data.clone(), line: 0, message });
+        }
+        let message = format!(
+            "this program would change confirmed history, because it gives another result or other writes \
+             for {}. That change was not stored. {}. If the behaviour has not changed, the application is not \
+             deterministic, so correct it and run `outvote rebuild`",
+            self.changed_command()?,
+            Remedy::KeepBehaviour
+        );
+        Some(NodeError::Config { path: self.data.join(ReplicaFile::Outcomes.name()), line: 0, message })
     }
 
     /// Replaces the ledger's error with the reason why this monitor or the application stopped it.
     pub(crate) fn explain(&self, error: impl Into<NodeError>) -> NodeError {
-        self.check().refusal().unwrap_or_else(|| error.into())
+        self.refusal().unwrap_or_else(|| error.into())
+    }
+
+    /// Names the first command of a block whose checksum differs from the stored one.
+    fn first_difference(
+        &self,
+        block: Sequence,
+        block_id: Digest,
+        found: &[CommandOutcome],
+    ) -> Option<String> {
+        let stored = &self.outcomes_of(block).filter(|stored| stored.id == block_id)?.checksums;
+        let differs =
+            |(index, outcome): &(usize, &CommandOutcome)| stored.get(*index) != Some(&outcome.checksum);
+        let Some((_, &CommandOutcome { position, author, first_byte, .. })) =
+            found.iter().enumerate().find(differs)
+        else {
+            return (found.len() < stored.len()).then(|| format!("a scheduled command of block {block}"));
+        };
+        let command = LoggedCommand { block, block_id, position, author, first_byte };
+        Some(format!("{}{}", CommandName::of(&command), self.variant_of(Some(command))))
     }
 
     /// Returns a command's variant in parentheses, or nothing if it is unknown.
@@ -223,7 +254,7 @@ impl CommandMonitor {
     }
 
     /// Records that no command of this block has ended the process.
-    pub(crate) fn record_finished(&self, block: Sequence) {
+    fn record_finished(&self, block: Sequence) {
         let mut recorder = locked(&self.recorder);
         if std::mem::take(&mut recorder.started_in_block) == 0 && recorder.idle.running.is_none() {
             return;
@@ -272,23 +303,22 @@ impl Monitor for CommandMonitor {
     }
 
     fn on_stop(&self, message: &str) {
-        self.check().stop_message = Some(message.into());
+        *locked(&self.stop_message) = Some(message.into());
     }
 
-    fn release_outcomes(&self, below: Sequence) {
-        self.check().write(|outcomes| outcomes.release(below));
+    fn needs_outcomes(&self, block: Sequence) -> bool {
+        self.outcomes_of(block).is_some()
     }
 
     fn forget_outcomes(&self) {
-        self.check().forget();
+        self.are_outcomes_forgotten.store(true, Ordering::Relaxed);
+        stored_outcomes::delete(&self.data);
     }
 
     fn end_block(&self, block: Sequence, id: Digest, outcomes: &[CommandOutcome]) -> bool {
-        let name = |command| format!("{}{}", CommandName::of(&command), self.variant_of(Some(command)));
-        let may_continue = self.check().on_block((block, id), outcomes, name);
-        // E22: another block may still replace a pending one.
-        let is_pending = self.check().is_stopping;
-        self.record_finished(if is_pending { Sequence(0) } else { block });
-        may_continue
+        self.record_finished(block);
+        let Some(command) = self.first_difference(block, id, outcomes) else { return true };
+        *locked(&self.changed) = Some(command);
+        false
     }
 }

@@ -24,6 +24,7 @@ mod retention_hold;
 mod shared_status;
 mod state_comparison;
 pub mod status;
+pub(crate) mod stored_outcomes;
 mod supervisor;
 mod text_file;
 mod workers;

@@ -1,7 +1,6 @@
 //! Controls what this replica may sign and send to clients. The core thread sets the policy, and
 //! the other threads read it.
 
-use crate::legacy::MissedUpgrade;
 use outvote_replica::Replica;
 use outvote_types::client::Hint;
 use outvote_types::{Sequence, View};
@@ -21,35 +20,19 @@ pub(crate) struct ReplyPolicy {
     locked_at_start: OnceLock<Sequence>,
     view: AtomicU64,
     window_us: AtomicU64,
-    pub(crate) missed_upgrade: MissedUpgrade,
 }
 
 impl ReplyPolicy {
-    /// Returns true if this replica's state differs from the quorum's, or may differ (E21). It then
-    /// answers no client until its state is repaired or confirmed.
+    /// C4: returns true if a stable checkpoint has shown that this replica's state is wrong. It
+    /// then answers no client until its state is repaired.
     pub(crate) fn is_diverged(&self) -> bool {
-        self.is_known_to_differ() || self.is_upgrade_suspected()
-    }
-
-    /// C4: returns true if a stable checkpoint has shown that this replica's state is wrong.
-    pub(crate) fn is_known_to_differ(&self) -> bool {
         self.is_diverged.load(Ordering::Acquire)
-    }
-
-    /// E21: returns true if this replica may have executed missed blocks with the wrong logic.
-    pub(crate) fn is_upgrade_suspected(&self) -> bool {
-        self.missed_upgrade.is_suspected()
     }
 
     /// Returns true if this replica may send clients signed replies for the blocks that it
     /// executes.
     pub(crate) fn may_reply(&self) -> bool {
-        self.may_reply.load(Ordering::Acquire) && !self.is_upgrade_suspected()
-    }
-
-    /// Like `may_reply`, but also false if this block's results may be wrong (E21).
-    pub(crate) fn may_reply_on(&self, block: Sequence) -> bool {
-        self.may_reply() && !self.missed_upgrade.withholds(block)
+        self.may_reply.load(Ordering::Acquire)
     }
 
     /// Copies the policy from the replica's current state. C4: any change must apply from the
@@ -63,7 +46,7 @@ impl ReplyPolicy {
         }
         // Set `is_diverged` before `may_reply`, so that a thread that sees replies disabled also
         // sees that queries are disabled.
-        if self.is_known_to_differ() != replica.is_diverged() {
+        if self.is_diverged() != replica.is_diverged() {
             self.is_diverged.store(replica.is_diverged(), Ordering::Release);
         }
         self.set_may_reply(replica.may_reply());

@@ -1,7 +1,6 @@
 //! Compares this replica's state digests with those that the other members report. The checkpoint
 //! votes reveal a difference only at the next checkpoint, and only if enough other replicas agree
-//! with each other (C4). The comparison affects only reports, early checkpoints (E20) and a
-//! replica that has missed an upgrade (E21).
+//! with each other (C4). The comparison affects only reports.
 
 use super::digest_sampling::DigestSampling;
 use outvote_types::{Digest, Quorum, ReplicaId, Sequence};
@@ -38,11 +37,6 @@ impl StateComparison {
         self.problem = None;
     }
 
-    /// Returns this replica's digest after a block, if it was recorded recently.
-    pub(crate) fn own_at(&self, block: Sequence) -> Option<Digest> {
-        self.own.get(&block).copied()
-    }
-
     /// Returns the latest digests in hexadecimal by their blocks, and starts to compute further
     /// ones at blocks that all replicas choose alike.
     pub(crate) fn request_digests(&mut self) -> BTreeMap<u64, String> {
@@ -51,13 +45,13 @@ impl StateComparison {
         latest.map(|(at, digest)| (at.0, digest.to_hex())).collect()
     }
 
-    /// Records a member's digest, or `None` if it reported none. Returns true if it differs.
+    /// Records a member's digest, or `None` if it reported none.
     pub(crate) fn record_peer(
         &mut self,
         peer: ReplicaId,
         reported: Option<(Sequence, Digest)>,
         quorum: Quorum,
-    ) -> bool {
+    ) {
         self.peers.remove(&peer);
         self.peers.extend(reported.map(|reported| (peer, reported)));
         let differs = |(at, theirs): &(Sequence, Digest)| self.own.get(at).is_some_and(|own| own != theirs);
@@ -75,6 +69,5 @@ impl StateComparison {
             tracing::error!("{problem}. Run `outvote doctor` for the remedy");
         }
         self.problem = problem;
-        reported.as_ref().is_some_and(differs)
     }
 }

@@ -4,8 +4,7 @@ use super::inspection::Inspection;
 use super::single_replica;
 use crate::config::Settings;
 use crate::directory::{LoadedMembership, NodeDir, NodeKeys, new_directory};
-use crate::execution::{LookupCallback, checkpoint_copy, set_state_aside};
-use crate::legacy::{Checks, Replay};
+use crate::execution::{LookupCallback, set_state_aside};
 use crate::ordering::{Logs, OpenLog, executed_in};
 use crate::process::{Clock, CommandMonitor, DataLock, DiskWatch, Identity, NodeError, Released};
 use crate::upgrade::{Upgrade, command_variants};
@@ -13,8 +12,6 @@ use outvote_directory::start::{Intent, Owner, Role, Step};
 use outvote_ledger::{Application, Ledger, Monitor as _};
 use outvote_replica::Record;
 use outvote_storage::{StateOptions, StateStore, StorageError};
-use outvote_types::Sequence;
-use outvote_wal::lock_of;
 use std::sync::Arc;
 
 /// A replica's recovered logs and ledger.
@@ -26,10 +23,6 @@ pub(crate) struct Disk {
     /// The application's types, which a replica records if it goes on to run.
     pub(crate) upgrade: Option<Upgrade>,
     pub(crate) monitor: Arc<CommandMonitor>,
-    /// The block that the replica has locked.
-    pub(crate) lock: Option<Sequence>,
-    /// E22: true if the blocks up to that one have checksums.
-    pub(super) is_lock_recorded: bool,
 }
 
 /// A locked directory whose plan is decided, and that has not been changed yet.
@@ -46,17 +39,18 @@ struct Opening<'a> {
     monitor: Arc<CommandMonitor>,
     /// The application, until the ledger takes it.
     application: Option<Box<dyn Application>>,
-    /// The ledger, the newest log and its locked block, once the state is open.
-    opened: Option<(Ledger<LookupCallback>, OpenLog, Option<Sequence>)>,
+    /// The ledger and the newest log, once the state is open.
+    opened: Option<(Ledger<LookupCallback>, OpenLog)>,
 }
 
-/// Replays the recent blocks of the stopped replica in `home`, without changing its state.
+/// Decides as the start of the replica in `home` would, and changes nothing. A replica that is
+/// running cannot be inspected, and passes.
 ///
 /// # Errors
 /// Fails if the replica would refuse to start with `application`.
-pub fn check_replay(home: &NodeDir, application: Box<dyn Application>) -> Result<Replay, NodeError> {
-    match with_opening(home, application, |opening| Ok(opening.found.replay.summary())) {
-        Err(NodeError::Storage(StorageError::Locked { .. })) => Ok(Replay::Running),
+pub fn check_start(home: &NodeDir, application: Box<dyn Application>) -> Result<(), NodeError> {
+    match with_opening(home, application, |_| Ok(())) {
+        Err(NodeError::Storage(StorageError::Locked { .. })) => Ok(()),
         checked => checked,
     }
 }
@@ -105,17 +99,13 @@ impl Disk {
         for step in opening.plan.clone() {
             opening.perform(step)?;
         }
-        let Opening { found, logs, upgrade, monitor, opened, .. } = opening;
-        let Some((mut ledger, log, lock)) = opened else { unreachable!("every plan opens the state") };
+        let Opening { logs, upgrade, monitor, opened, .. } = opening;
+        let Some((mut ledger, log)) = opened else { unreachable!("every plan opens the state") };
         recall_stable(&mut ledger, &log);
         ledger.set_monitor(monitor.clone());
-        // E20: a replica without its savepoint has no checkpoint that its peers could copy.
+        // C27: a replica without its savepoint has no checkpoint that its peers could copy.
         ledger.allow_early_checkpoint();
-        if matches!(found.replay.replay, Replay::Skipped(_)) {
-            ledger.request_early_checkpoint();
-        }
-        let is_lock_recorded = found.replay.is_lock_recorded;
-        Ok((Self { logs, log, ledger, upgrade, monitor, lock, is_lock_recorded }, released))
+        Ok((Self { logs, log, ledger, upgrade, monitor }, released))
     }
 }
 
@@ -145,14 +135,19 @@ impl<'a> Opening<'a> {
         let log = found.inspect_log(key)?;
         found.plan(intent)?;
 
-        let checks = Checks::of(&*application, || found.is_logic_agreed());
-        let monitor = match intent {
-            Intent::Run => CommandMonitor::open(home.root(), application.is_private(), variants, checks)?,
-            Intent::Rebuild => CommandMonitor::for_dry_run(home.root(), variants, checks)?,
+        let is_named = application.logic().name().is_some();
+        let open_monitor = |is_private| {
+            let monitor = CommandMonitor::open(home.root(), is_private, variants.clone())?;
+            match intent {
+                Intent::Run if is_named => monitor.comparing_outcomes(home.root()),
+                Intent::Run => Ok(monitor),
+                Intent::Rebuild => Ok(monitor.for_dry_run()),
+            }
         };
+        let monitor = Arc::new(open_monitor(application.is_private())?);
         let store = found.inspect_database(intent, true)?;
-        if intent == Intent::Run {
-            found.inspect_replay(&log, &mut application, &monitor)?;
+        if monitor.has_outcomes() {
+            found.inspect_replay(&log, &mut application, &Arc::new(open_monitor(true)?.for_dry_run()))?;
             found.plan(intent)?;
         }
         let mut state = found.state_in(store)?;
@@ -188,18 +183,7 @@ impl<'a> Opening<'a> {
                 name.map_or(Ok(()), |name| self.home.set_application(name))?;
             }
             Step::ForgetOutcomes => self.monitor.forget_outcomes(),
-            Step::KeepCheckpointCopy => checkpoint_copy::keep(&directory),
             Step::SetStateAside => set_state_aside(&directory, self.found.damage.as_ref())?,
-            Step::DeleteSavepoint => {
-                if let Replay::Skipped(command) = &self.found.replay.replay {
-                    tracing::warn!(
-                        "this program would handle {command} differently, so the replica continues from its saved \
-                         state, and requests a checkpoint. All replicas must switch to this \
-                         program before the next command"
-                    );
-                }
-                StateStore::open(directory.state_path(), self.options)?.delete_savepoint()?;
-            }
             Step::OpenState => {
                 self.open_ledger(|options| StateStore::open(directory.state_path(), options))?
             }
@@ -226,7 +210,6 @@ impl<'a> Opening<'a> {
         let Some(application) = self.application.take() else { unreachable!("a plan opens the state once") };
         let Inspection { epoch, facts, settings, .. } = &self.found;
         let log = self.logs.open(*epoch)?;
-        let lock = lock_of(&log).map(|(block, _)| block);
         let recover = |state: &_| OpenLog::recover(*epoch, log, executed_in(state));
         let (ledger, mut log) = settings.open(
             open_store(self.options)?,
@@ -243,7 +226,7 @@ impl<'a> Opening<'a> {
             let proof = proof.filter(|proof| proof.sequence > self.identity.lineage.base().sequence);
             log.recovered.records.extend(proof.map(Record::Certificate));
         }
-        self.opened = Some((ledger, log, lock));
+        self.opened = Some((ledger, log));
         Ok(())
     }
 }

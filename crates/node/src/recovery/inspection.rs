@@ -2,10 +2,9 @@
 //!
 //! The log is only read, and the state database is opened so that all changes stay in memory.
 
-use super::{initial_state, single_replica, succession};
+use super::{adoption, initial_state, single_replica, succession};
 use crate::directory::{LoadedMembership, NodeDir};
 use crate::execution::LedgerSettings;
-use crate::legacy::{self, ReplayCheck, ReplayFindings};
 use crate::ordering::executed_in;
 use crate::process::{Clock, CommandMonitor, DiskWatch, Identity, NodeError};
 use crate::upgrade::Upgrade;
@@ -13,7 +12,7 @@ use outvote_directory::start::{
     self, Facts, History, Intent, Owner, Program, Replay, Role, State, Step, Voting,
 };
 use outvote_directory::{Reason, Refusal, ReplicaFile};
-use outvote_ledger::execution::{was_created_with_logic, was_created_with_rules};
+use outvote_ledger::execution::was_created_with_rules;
 use outvote_ledger::rules::{RULES_KEY, unsupported, version_at};
 use outvote_ledger::{Application, Executor};
 use outvote_replica::may_vote;
@@ -36,7 +35,6 @@ pub(super) struct Inspection<'a> {
     pub(super) settings: LedgerSettings<'a>,
     /// The epoch of the newest log.
     pub(super) epoch: Epoch,
-    pub(super) replay: ReplayFindings,
     /// The error with which the state database has failed to open.
     pub(super) damage: Option<StorageError>,
     /// The error for each reason to refuse that has been found.
@@ -119,7 +117,6 @@ impl<'a> Inspection<'a> {
             facts: Facts { is_switching: succession::is_unfinished(home), ..Facts::default() },
             settings,
             epoch: Epoch(0),
-            replay: ReplayFindings::default(),
             damage: None,
             problems: Vec::new(),
         })
@@ -200,30 +197,31 @@ impl<'a> Inspection<'a> {
         Ok(log)
     }
 
-    /// E23: returns true if the cluster was founded with a named logic, or has adopted one in the
-    /// saved state. A later step reports a state that cannot be read.
-    pub(super) fn is_logic_agreed(&self) -> bool {
-        let has_adopted = || {
-            let store = StateStore::open_scratch(&self.path(ReplicaFile::State)).ok()?;
-            Some(self.settings.open_without_application(store, self.watch).ok()?.0.is_logic_agreed())
-        };
-        was_created_with_logic(self.identity.lineage.first()) || has_adopted() == Some(true)
-    }
-
-    /// E19, E22: lets the checks for released applications replay the recent blocks.
+    /// E28: compares the program with the outcomes that `monitor` has read. Fails if the
+    /// application stops the replica.
     pub(super) fn inspect_replay(
         &mut self,
         log: &Log<RealDisk>,
         application: &mut Box<dyn Application>,
-        monitor: &CommandMonitor,
+        monitor: &Arc<CommandMonitor>,
     ) -> Result<(), NodeError> {
-        let has_state = self.facts.state == State::Intact;
-        let check =
-            ReplayCheck { has_state, home: self.home, settings: &self.settings, watch: self.watch, log };
-        self.replay = legacy::inspect_replay(&check, application, monitor)?;
-        self.facts.replay = self.replay.fact;
-        self.problems.extend(self.replay.problem.take());
-        Ok(())
+        let store = match (self.facts.state, self.facts.role) {
+            (State::Intact, _) => StateStore::open_scratch(&self.path(ReplicaFile::State))?,
+            // H3: a machine that copies the state again has confirmed none of its earlier results.
+            (_, Role::Outside) => return Ok(()),
+            _ => StateStore::in_memory(StateOptions::default())?,
+        };
+        let (state, archive) = self.settings.open_without_application(store, self.watch)?;
+        // The rest of the start reports or repairs any damage, and its replay is compared too.
+        let _ = adoption::replay(state, &archive, log, application, monitor);
+        match monitor.refusal() {
+            Some(error) if monitor.changed_command().is_some() => {
+                self.facts.replay = Replay::Differs;
+                self.problems.push((Reason::ChangedResult, error));
+                Ok(())
+            }
+            stopped => stopped.map_or(Ok(()), Err),
+        }
     }
 
     /// Returns the database, or an empty one if it is lost. If `records_damage` is set, a read that
@@ -256,10 +254,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// Returns the state from which the plan would continue.
-    pub(super) fn state_in(&self, mut store: StateStore) -> Result<Executor, NodeError> {
-        if matches!(self.facts.replay, Replay::DiffersBeforeSave { .. }) {
-            store.delete_savepoint()?;
-        }
+    pub(super) fn state_in(&self, store: StateStore) -> Result<Executor, NodeError> {
         Ok(self.settings.open_without_application(store, self.watch)?.0)
     }
 

@@ -7,9 +7,8 @@
 use super::disk::Disk;
 use crate::config::Settings;
 use crate::directory::{LoadedMembership, NodeDir};
-use crate::execution::{LedgerSettings, LookupCallback, checkpoint_copy, leftovers};
-use crate::legacy::{ChangedCommands, PastBlocks, accept_changes};
-use crate::process::{Clock, CommandMonitor, DiskWatch, NodeError};
+use crate::execution::{LedgerSettings, LookupCallback, leftovers};
+use crate::process::{Clock, CommandMonitor, DiskWatch, NodeError, stored_outcomes};
 use outvote_directory::ReplicaFile;
 use outvote_directory::start::Intent;
 use outvote_ledger::{Application, Archive, Input, Ledger};
@@ -37,7 +36,7 @@ pub enum RebuildError {
 /// Replaces the state in `home` with one that holds only what a quorum has confirmed, as computed
 /// by the given application. The next start executes the later blocks from the log. `applications`
 /// are two instances of it, and `progress` receives the number of executed blocks and the total.
-/// `approve` sees the commands whose outcomes would change. Nothing changes if it returns false.
+/// `approve` sees the blocks whose stored results would change. Nothing changes if it returns false.
 ///
 /// Returns the path at which the old database is kept, or `None` if the stored state has no
 /// unconfirmed blocks and therefore stays, or if the changes were not approved.
@@ -49,14 +48,14 @@ pub fn rebuild_state(
     home: &NodeDir,
     applications: [Box<dyn Application>; 2],
     mut progress: impl FnMut(u64, u64),
-    approve: impl FnOnce(&ChangedCommands) -> bool,
+    approve: impl FnOnce(&[Sequence]) -> bool,
 ) -> Result<Option<PathBuf>, RebuildError> {
     let config = Settings::load_with(&home.config(), [])?;
     let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
     let identity = roster.identity(home, &keys.consensus.public_key());
     let (clock, [reader, application]) = (Clock::start(), applications);
     let watch = Arc::new(DiskWatch::new(clock));
-    let (Disk { logs, log, ledger: old, monitor, lock, .. }, _) =
+    let (Disk { logs, log, ledger: old, monitor, .. }, _) =
         Disk::open(home, &config, &identity, &keys, reader, &watch, Intent::Rebuild)?;
     let stable = latest_stable(&log.recovered.records);
     let confirmed = stable.as_ref().map_or(Sequence(0), |stable| stable.sequence);
@@ -70,27 +69,21 @@ pub fn rebuild_state(
         is_directory_blank: false,
         origin: identity.origin(),
     };
-    let archive = old.archive().clone();
+    let archive = saved_archive(&settings, directory, &watch)?.unwrap_or_else(|| old.archive().clone());
     if old.executor().executed() <= confirmed || old.executor().interrupted_transfer().is_some() {
-        let (changed, reached) = changes_after(old, archive, &log.recovered.records, &monitor)?;
-        if approve(&changed) {
+        if approve(&changes_after(old, archive, &monitor)?) {
             // Opening the ledger discards the state and the results after the savepoint.
             if directory.has_state() {
                 let store = StateStore::open(directory.state_path(), StateOptions::default());
                 settings.open(store.map_err(NodeError::from)?, application, directory, &watch, |_| Ok(()))?;
             }
-            accept_changes(home.root(), &monitor, Some(reached) >= lock)?;
+            stored_outcomes::delete(directory.path());
         }
         return Ok(None);
     }
-    let (copy, draft) = (checkpoint_copy::path(directory.path()), directory.state_draft());
-    if copy.exists() {
-        fs::copy(&copy, &draft).map_err(|source| NodeError::Write { path: draft.clone(), source })?;
-    } else {
-        check_history(old.archive(), identity.origin(), confirmed)?;
-    }
-    // Opening a copy rolls it back to its checkpoint.
-    let store = StateStore::open(draft, StateOptions::default()).map_err(NodeError::from)?;
+    check_history(old.archive(), identity.origin(), confirmed)?;
+    let store =
+        StateStore::open(directory.state_draft(), StateOptions::default()).map_err(NodeError::from)?;
     let (mut new, ()) = settings.open(store, application, directory, &watch, |_| Ok(()))?;
     // Leave as many blocks to the next start as possible, because it votes on their checkpoints.
     let floor = confirmed.max(identity.lineage.base().sequence);
@@ -99,6 +92,7 @@ pub fn rebuild_state(
 
     new.executor().check_initial_state().map_err(RebuildError::Refused)?;
     new.set_monitor(monitor.clone());
+    let mut changed = Vec::new();
     for sequence in (new.executor().executed().next().0..=end.0).map(Sequence) {
         let block = archived(old.archive(), sequence)?.ok_or_else(|| lacks_block(sequence))?;
         for input in [ToLedger::Ordered(block).into(), Input::Tick] {
@@ -107,6 +101,9 @@ pub fn rebuild_state(
         if let Some(stable) = stable.as_ref().filter(|stable| stable.sequence == sequence) {
             check_root(&mut new, stable)?;
         }
+        if result_root(new.archive(), sequence)? != result_root(&archive, sequence)? {
+            changed.push(sequence);
+        }
         progress(sequence.0, end.0);
     }
     if new.executor().executed_id() != end_id {
@@ -114,7 +111,7 @@ pub fn rebuild_state(
     }
     new.freeze().map_err(NodeError::from)?;
     // This also closes the new database, whose file is complete only then.
-    let (changed, reached) = changes_after(new, archive, &log.recovered.records, &monitor)?;
+    changed.extend(changes_after(new, archive, &monitor)?);
     drop(old);
     if !approve(&changed) {
         // If this fails, the next process removes the file.
@@ -122,24 +119,48 @@ pub fn rebuild_state(
         return Ok(None);
     }
     let kept = replace_state(directory)?;
-    accept_changes(home.root(), &monitor, Some(reached) >= lock)?;
+    stored_outcomes::delete(directory.path());
     Ok(Some(kept))
 }
 
-/// Executes the blocks that are left to the next start in memory. Returns all changes so far, and
-/// the last block.
+/// Opens the archive of the saved state. Returning to the savepoint would hide the latest results.
+fn saved_archive(
+    settings: &LedgerSettings<'_>,
+    directory: &DataDir,
+    watch: &Arc<DiskWatch>,
+) -> Result<Option<Archive>, NodeError> {
+    if !directory.has_state() {
+        return Ok(None);
+    }
+    let mut store = StateStore::open_scratch(&directory.state_path())?;
+    if store.has_savepoint()? {
+        store.delete_savepoint()?;
+    }
+    Ok(Some(settings.open_without_application(store, watch)?.1))
+}
+
+fn result_root(archive: &Archive, block: Sequence) -> Result<Option<Digest>, NodeError> {
+    Ok(archive.block(block)?.map(|archived| archived.result_root))
+}
+
+/// Executes the archived blocks that are left to the next start in memory, and returns those whose
+/// results differ. It consumes the archive, which would keep the old database open.
 fn changes_after(
     ledger: Ledger<LookupCallback>,
     archive: Archive,
-    log: &[Record],
     monitor: &Arc<CommandMonitor>,
-) -> Result<(ChangedCommands, Sequence), NodeError> {
-    let (mut executor, blocks) = (ledger.into_executor(), PastBlocks::new(&archive, log, monitor));
-    while executor.interrupted_transfer().is_none() && blocks.replay_next(&mut executor)? {}
-    // The archive would keep the old database open.
-    drop(blocks);
-    drop(archive);
-    Ok((monitor.check().changed.clone(), executor.executed()))
+) -> Result<Vec<Sequence>, NodeError> {
+    let mut executor = ledger.into_executor();
+    let mut changed = Vec::new();
+    while executor.interrupted_transfer().is_none()
+        && let Some(archived) = archive.block(executor.executed().next())?
+        && archived.block().header.body.parent == executor.executed_id()
+    {
+        if executor.dry_run(archived.block(), monitor.clone())? != archived.result_root {
+            changed.push(executor.executed());
+        }
+    }
+    Ok(changed)
 }
 
 fn latest_stable(records: &[Record]) -> Option<CheckpointCertificate> {

@@ -7,7 +7,6 @@ use super::disk::Disk;
 use crate::config::Settings;
 use crate::directory::{LoadedMembership, NodeDir, NodeKeys, check_link_key, check_member};
 use crate::execution::LookupCallback;
-use crate::legacy::pending_blocks;
 use crate::process::{Clock, CommandMonitor, DataLock, DiskWatch, Identity, NodeError};
 use outvote_crypto::{Keyring, Verifier, check_certificate, sign_body};
 use outvote_directory::start::Intent;
@@ -67,9 +66,6 @@ impl StoppedReplica {
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let (disk, _) = Disk::open(home, &config, &identity, &keys, application, &watch, Intent::Run)?;
-        if !disk.is_lock_recorded {
-            pending_blocks::warn_without_log(home.root());
-        }
         let monitor = disk.monitor;
         let (directory, ledger, recovered) = (disk.logs.data_dir, disk.ledger, disk.log.recovered);
         let found = UnexecutedLog::of(&recovered, identity.committee.committee.epoch());

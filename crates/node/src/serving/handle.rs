@@ -275,13 +275,8 @@ impl NodeHandle {
     /// Queries the application on this replica only. The response is not confirmed by other
     /// replicas, so the caller must verify it if this replica is not trusted. Returns `None` while
     /// the replica is repairing its state or stopping. After a restart, the query waits up to five
-    /// seconds for the replay of the log, and returns `None` if that takes longer. It waits equally
-    /// long while a crash-tolerant replica compares missed blocks with its peers.
+    /// seconds for the replay of the log, and returns `None` if that takes longer.
     pub async fn query(&self, query: Vec<u8>) -> Option<(Sequence, Answer)> {
-        self.state.policy.missed_upgrade.read_when_compared(|| self.query_once(query.clone())).await
-    }
-
-    async fn query_once(&self, query: Vec<u8>) -> Option<(Sequence, Answer)> {
         // B1: the permit travels with the query, which stays queued even if the caller disconnects.
         // Otherwise, clients that repeatedly disconnect could fill the executor's queue for
         // everyone.

@@ -6,14 +6,12 @@
 use super::ServingState;
 use super::clocks::{ClockComparison, ClockReading, compare};
 use super::evidence_exchange::{Examined, OfferedProof};
-use crate::execution::ExecutionJob;
 use crate::process::{Clock, DiskStatus, Identity, PeerDisks, Report, SharedStatus};
 use outvote_crypto::Scheme;
 use outvote_transport::{FrameReader, FrameWriter, Limits};
 use outvote_types::{Blob, Digest, ReplicaId, Sequence, ToClient, ToReplica, decode, encode};
 use serde::Deserialize;
 use std::sync::Arc;
-use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 /// The interval between polls. Members are polled in turn, so the total rate is one request per
@@ -77,11 +75,7 @@ struct Connection {
 }
 
 /// Polls all members in turn until the epoch ends.
-pub(crate) async fn poll_members(
-    state: Arc<ServingState>,
-    scheme: Arc<dyn Scheme>,
-    execution: Sender<ExecutionJob>,
-) {
+pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
     let (identity, status) = (state.identity(), &state.status);
     let committee = &identity.committee.committee;
     let (n, f) = (committee.members.len(), committee.quorum().map_or(0, outvote_types::Quorum::f));
@@ -126,9 +120,7 @@ pub(crate) async fn poll_members(
                 // A state that is being replaced is known to differ.
                 let digest =
                     answer.as_ref().and_then(|answer| answer.digest).filter(|_| !status.is_repairing());
-                if status.comparison().record_peer(id, digest, quorum) {
-                    request_early_checkpoint(&execution);
-                }
+                status.comparison().record_peer(id, digest, quorum);
             }
             if let Some(answer) = answer {
                 examined[id.index()].collect(&state, &scheme, answer.proofs).await;
@@ -157,15 +149,6 @@ fn peer_disks(identity: &Identity, status: &SharedStatus, members: &[Member]) ->
         }
     }
     disks
-}
-
-/// E20: a member with another state may have missed the blocks of an earlier program.
-fn request_early_checkpoint(execution: &Sender<ExecutionJob>) {
-    // Sending fails only if the replica is stopping.
-    let _ = execution.send(ExecutionJob::With(Box::new(|ledger| {
-        ledger.request_early_checkpoint();
-        Ok(())
-    })));
 }
 
 fn are_clocks_right(report: &Report) -> bool {

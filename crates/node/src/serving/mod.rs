@@ -11,7 +11,6 @@ mod confirmation_report;
 mod directory;
 mod evidence_exchange;
 mod executed_blocks;
-mod execution_report;
 mod feed;
 mod forwarding;
 mod handle;
@@ -42,7 +41,6 @@ pub(crate) use clients::{
 use directory::directory_report;
 pub(crate) use executed_blocks::ExecutedSender;
 pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};
-pub(crate) use execution_report::{ExecutionReport, ResultRoots, Verdict};
 pub use feed::{BlockFeed, FeedBlock, FeedFailure};
 pub use handle::NodeHandle;
 pub(crate) use members::poll_members;

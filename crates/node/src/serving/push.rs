@@ -71,8 +71,6 @@ impl NodeHandle {
         &self,
         read: impl FnOnce(&StateReader<'_>) -> T + Send + 'static,
     ) -> Option<T> {
-        // `read` can run only once, so this only waits.
-        self.state.policy.missed_upgrade.until_compared().await?;
         let reading = with_ledger(&self.execution, |ledger| match ledger.executor().read_guarded(read) {
             Err(ExecutionError::Installing) => Ok(None),
             outcome => outcome,

@@ -44,7 +44,7 @@ impl Replies {
     /// R1: signs and sends the reply for a block, if this replica may reply (C4, D17) and any
     /// client is subscribed.
     pub(crate) fn reply(&self, block: &Arc<ArchivedBlock>) {
-        if self.state.policy.may_reply_on(block.sequence()) && self.state.listeners.has_subscribers() {
+        if self.state.policy.may_reply() && self.state.listeners.has_subscribers() {
             let reply = reply_on(block, &self.reply_signer);
             self.state.pending_replies.put(reply.body, block.bytes(), Arc::clone(block));
             // Sending fails only if the node is stopping.

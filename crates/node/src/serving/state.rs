@@ -183,11 +183,6 @@ impl super::NodeHandle {
         self.state.status.space.status()
     }
 
-    /// E21: returns true while this replica is silent because it may have missed an upgrade.
-    pub(crate) fn is_upgrade_suspected(&self) -> bool {
-        self.state.policy.is_upgrade_suspected()
-    }
-
     /// Returns the time of the last backup, and whether the daily backup is failing.
     pub(crate) fn backup_status(&self) -> (u64, bool) {
         let ServingState { last_backup_us, is_backup_failing, .. } = &*self.state;

@@ -8,7 +8,6 @@ use crate::directory::NodeDir;
 use crate::execution::{
     AuditThread, EpochContext, ExecutionJob, ExecutionOutputs, FetchQueues, FetchThread, NoReplica,
 };
-use crate::legacy::UpgradeCheck;
 use crate::ordering::{
     CoreEvent, CoreOutputs, CoreParts, CoreReport, CoreRuntime, CoreSender, CoreThread, EpochEvent, Inbox,
     LedgerOutputs, LogJob, LogQueue, LogThread, inbox, send_to_core, start_links,
@@ -172,7 +171,6 @@ impl NodeResources {
         epoch: mpsc::UnboundedSender<EpochEvent>,
     ) -> Result<(), NodeError> {
         let Self { state, scheme, shutdown, .. } = self;
-        let executed = log.recovered.executed.0;
         self.start_audit(epoch_runtime, last_replayed(&log.recovered))?;
         let (ports, receivers) = queues();
         epoch_runtime.ports = Some(ports.clone());
@@ -216,7 +214,6 @@ impl NodeResources {
             let _locked = directory;
             log_thread.run(&log_jobs).map(|log| drop(give_back.send(log)))
         })?);
-        self.start_upgrade_check(epoch_runtime, executed)?;
         // Start the core last, so that peers hear from this replica only after everything it needs
         // is running.
         core_thread.begin(first);
@@ -224,8 +221,7 @@ impl NodeResources {
         epoch_runtime.add_task(shutdown, dispatcher_task.run(dispatcher));
         epoch_runtime.add_task(shutdown, accept(clients, context));
         epoch_runtime.add_task(shutdown, forward_seen(Arc::clone(state)));
-        epoch_runtime
-            .add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme), self.execution.clone()));
+        epoch_runtime.add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme)));
         Ok(())
     }
 
@@ -245,31 +241,6 @@ impl NodeResources {
         Ok(())
     }
 
-    /// E21: in crash-tolerant mode, finds out whether this replica has slept through an upgrade.
-    fn start_upgrade_check(
-        &self,
-        epoch_runtime: &mut EpochRuntime,
-        executed: Sequence,
-    ) -> Result<(), NodeError> {
-        let quorum = self.state.identity().committee.committee.quorum().map_err(NodeError::Size)?;
-        let check = &self.state.policy.missed_upgrade;
-        if !quorum.one_answer_suffices() || quorum.n() == 1 {
-            check.skip();
-        } else if let Some(ports) = &epoch_runtime.ports
-            && check.begin(executed)
-        {
-            let (state, scheme) = (Arc::clone(&self.state), Arc::clone(&self.scheme));
-            let task = UpgradeCheck {
-                state,
-                scheme,
-                execution: self.execution.clone(),
-                lookups: ports.lookups.clone(),
-            };
-            epoch_runtime.add_task(&self.shutdown, task.run(quorum));
-        }
-        Ok(())
-    }
-
     /// Opens the client port without starting the consensus core. The ledger's state transfer
     /// messages are forwarded to `copier`.
     pub(super) fn start_outside(
@@ -278,7 +249,6 @@ impl NodeResources {
         copier: Option<mpsc::UnboundedSender<FromLedger>>,
     ) -> Result<(), NodeError> {
         let (_, clients) = self.listen(epoch_runtime, None)?;
-        self.state.policy.missed_upgrade.suspend(copier.is_some());
         epoch_runtime.add_task(
             &self.shutdown,
             serve_outside(clients, Arc::clone(&self.state), self.services(), Arc::clone(&self.blobs)),

@@ -1,16 +1,14 @@
-//! Starts the execution thread, and records how it has ended.
+//! Starts the execution thread.
 
 use super::epoch_runtime::NodeResources;
 use crate::execution::{
     ExecutionJob, ExecutionThread, LentViews, LogicWatch, LookupCallback, NoReplica, QueryThreads,
     RejectedTimers, ScheduledQueries, SlowQueries, leftovers,
 };
-use crate::legacy;
 use crate::process::{CommandMonitor, NodeError};
-use crate::serving::{ExecutedSender, ServingState};
+use crate::serving::ExecutedSender;
 use outvote_ledger::Ledger;
 use outvote_types::Sequence;
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
@@ -60,42 +58,11 @@ pub(super) fn start_execution(
         on_executed: Box::new(move |block| executed.send(block)),
     };
     // The tuple's order releases the directory lock after the ledger has closed.
-    let own = (Some(thread), Arc::clone(&resources.logs.data_dir));
-    let home = resources.home.clone();
+    let own = (thread, Arc::clone(&resources.logs.data_dir));
     resources.shutdown.add_execution(resources.shutdown.supervisor().thread_of(
         "execution",
         own,
-        move |(thread, _)| run_execution(thread, &jobs, home.root(), &monitor),
+        move |(thread, _)| thread.run(&jobs).map_err(|error| monitor.explain(error)),
     )?);
     Ok(())
-}
-
-/// Gives the serving threads the monitor, and E21's view of the state that was `saved`.
-pub(super) fn attach_monitor(
-    state: &ServingState,
-    monitor: &Arc<CommandMonitor>,
-    home: &Path,
-    saved: Sequence,
-) {
-    state.policy.missed_upgrade.open(home, saved, monitor.last_recorded(), monitor.checks());
-    state.monitor.get_or_init(|| Arc::downgrade(monitor));
-}
-
-/// After a failure, `thread` stays in place, because closing its database may block.
-fn run_execution(
-    thread: &mut Option<ExecutionThread>,
-    jobs: &Receiver<ExecutionJob>,
-    home: &Path,
-    monitor: &Arc<CommandMonitor>,
-) -> Result<(), NodeError> {
-    let ended = thread.as_mut().map_or(Ok(None), |thread| thread.run(jobs));
-    let mut stopped = None;
-    if let Ok(Some(log)) = &ended
-        && let Some(ExecutionThread { query_threads, lent_views, ledger, .. }) = thread.take()
-    {
-        drop((query_threads, lent_views));
-        stopped = Some((ledger.into_executor(), log));
-    }
-    legacy::record_stop(home, stopped, monitor);
-    ended.map(drop).map_err(|error| monitor.explain(error))
 }

@@ -3,14 +3,13 @@
 use super::backups;
 use super::epoch_runtime::NodeResources;
 use super::epochs::Epochs;
-use super::execution::{attach_monitor, start_execution};
+use super::execution::start_execution;
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
 use super::sockets::{Listeners, Sockets, own_address};
 use crate::config::Settings;
 use crate::directory::{NodeDir, load_identity};
 use crate::http::{self, AppRoutes, PublicSite};
-use crate::legacy;
 use crate::process::{Clock, DiskWatch, NodeError, Released, Workers};
 use crate::recovery::{Disk, record_types_after_switch, record_types_unless_waiting};
 use crate::serving::{
@@ -48,7 +47,6 @@ pub struct Node {
     opens_ports: bool,
     site: Option<PublicSite>,
     web_address: Option<String>,
-    stops_cleanly: bool,
 }
 
 impl Node {
@@ -76,7 +74,6 @@ impl Node {
             opens_ports: false,
             site: None,
             web_address: None,
-            stops_cleanly: false,
         }
     }
 
@@ -162,14 +159,6 @@ impl Node {
         self
     }
 
-    /// E22: declares that this program calls `stop` before it exits, unless it crashes.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn stops_cleanly(mut self) -> Self {
-        self.stops_cleanly = true;
-        self
-    }
-
     /// Returns the replica directory.
     #[must_use]
     pub const fn home(&self) -> &NodeDir {
@@ -219,14 +208,13 @@ impl Node {
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let is_private = application.is_private();
-        let (Disk { logs, log, ledger, upgrade, monitor, .. }, released) =
+        let (Disk { logs, log, ledger, upgrade, monitor }, released) =
             Disk::open(&home, &settings, &identity, &keys, application, &watch, Intent::Run)?;
         let upgrade = record_types_unless_waiting(upgrade, ledger.executor())?;
-        legacy::record_start(home.root(), self.stops_cleanly, &monitor)?;
         let state =
             Arc::new(ServingState::new(&identity, roster.membership).private(is_private).through(&connector));
         state.push.config.get_or_init(|| settings.push.clone().unwrap_or_default());
-        attach_monitor(&state, &monitor, home.root(), ledger.executor().executed());
+        state.monitor.get_or_init(|| Arc::downgrade(&monitor));
         monitor.log_previous_exit().await;
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(keys.consensus));
         let (execution, jobs) = channel();

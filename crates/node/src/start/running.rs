@@ -174,11 +174,12 @@ impl Shutdown {
             // The task was aborted, so its result does not matter.
             let _ = task.await;
         }
-        let log = if let Some(runtime) = self.take_runtime() { runtime.stop().await } else { None };
-        let last = log.map_or(ExecutionJob::Stop, |log| ExecutionJob::Finish(Box::new(log.into_log())));
+        if let Some(runtime) = self.take_runtime() {
+            runtime.stop().await;
+        }
         // E18: after `end`, the thread exits before it gets to this job.
         let _ = self.execution.send(ExecutionJob::With(Box::new(outvote_ledger::Ledger::save)));
-        let _ = self.execution.send(last);
+        let _ = self.execution.send(ExecutionJob::Stop);
     }
 
     /// Shuts down gracefully, and waits until the ports are closed.

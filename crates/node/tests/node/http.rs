@@ -1,7 +1,7 @@
 //! Tests that one HTTP client cannot exhaust the memory for responses that it does not read.
 
 use outvote_ledger::{
-    Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, StateReader, StateWriter,
+    Answer, Application, Context, Executor, ExecutorConfig, Logic, MemoryBackend, StateReader, StateWriter,
 };
 use outvote_node::probes::HttpSide;
 use outvote_node::{AppRoutes, Route};
@@ -29,6 +29,14 @@ impl Application for Silent {
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         self.0.fetch_add(1, Ordering::Relaxed);
         Answer::done(Vec::new())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -37,9 +37,9 @@ fn every_thread_and_task_of_a_replica_is_started_by_the_supervisor() {
             "execution/committer.rs",
             // This task compares two numbers every few seconds for `/readyz`, and decides nothing.
             "http/health.rs",
-            // This thread replays blocks in memory, and is joined before the replica starts.
-            "legacy/replay_check.rs",
             "process/supervisor.rs",
+            // This thread replays blocks in memory, and is joined before the replica starts.
+            "recovery/adoption.rs",
             // This task answers one query of one connection, so a panic loses only that response.
             "serving/clients/connection.rs",
         ]

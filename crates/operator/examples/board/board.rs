@@ -31,7 +31,6 @@ const LINK_REQUESTS: Table<PublicKey, String> = Table::new("link-requests");
 pub(crate) struct Board<R>(pub(crate) R);
 
 impl<R: Release> StateMachine for Board<R> {
-    const PRIVATE: bool = true;
     const RULES: u16 = R::VERSION;
     const QUERY_VERSION: u16 = R::VERSION;
 
@@ -87,8 +86,8 @@ impl<R: Release> StateMachine for Board<R> {
         Some("board")
     }
 
-    fn logic(&self) -> Option<Logic> {
-        Some(Logic::named(R::LOGIC))
+    fn logic(&self) -> Logic {
+        Logic::named(R::LOGIC)
     }
 }
 

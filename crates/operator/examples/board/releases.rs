@@ -9,7 +9,7 @@ type Messages<M> = Table<(WallTime, u32), M>;
 pub(crate) trait Release: Copy + Send + Sync + 'static {
     type Message: Serialize + DeserializeOwned;
     const MESSAGES: Messages<Self::Message> = Table::new("messages");
-    /// The name of the logic. Your own program would use `Logic::from_source`.
+    /// The name of the logic. Your own program would use `outvote::logic!()`.
     const LOGIC: &str;
     /// The value of both `RULES` and `QUERY_VERSION`.
     const VERSION: u16 = 1;

@@ -25,6 +25,7 @@ const FIRST_POSITION: usize = 500;
 /// # impl Application for Chat {
 /// #     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer { todo!() }
 /// #     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer { todo!() }
+/// #     fn logic(&self) -> outvote::application::Logic { outvote::logic!() }
 /// # }
 /// # fn send(_: &str) -> ExitCode { todo!() }
 /// use clap::Parser;

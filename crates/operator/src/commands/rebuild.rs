@@ -6,24 +6,27 @@ use crate::common::output::{Output, confirm, note};
 use crate::hooks::Hooks;
 use clap::Args;
 use outvote::NodeDir;
-use outvote_node::{ChangedCommands, RebuildError, rebuild_state};
+use outvote_node::{RebuildError, rebuild_state};
+use outvote_types::Sequence;
 use serde_json::json;
 
 /// The number of blocks between two progress messages.
 const PROGRESS_BLOCKS: u64 = 10_000;
+/// The number of changed blocks that are listed.
+const LISTED_MAX: usize = 20;
 
 /// Computes a stopped replica's state again from its blocks, after a bug made the states differ.
 ///
 /// Correct the application first. Then stop all replicas, run this command on each, and start them
 /// again. Commands since the last checkpoint that a quorum signed may get different results, so
-/// this command lists them first, and asks whether to continue. The voting state is not changed, a
-/// replaced database is kept, and you can interrupt the command.
+/// this command lists the blocks in which it finds one, and asks whether to continue. The voting
+/// state is not changed, a replaced database is kept, and you can interrupt the command.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote rebuild --home ./ada")]
 pub struct Rebuild {
     #[command(flatten)]
     home_dir: HomeDir,
-    /// Only lists the commands whose results or writes would change.
+    /// Only lists the blocks whose stored results would change.
     #[arg(long)]
     dry_run: bool,
     /// Changes results without asking. Required in scripts.
@@ -31,11 +34,11 @@ pub struct Rebuild {
     yes: bool,
 }
 
-fn show(changed: &ChangedCommands) {
-    note(&format!("Recorded commands that get another result or other writes: {}", changed.count));
-    changed.names.iter().for_each(|name| note(&format!("- {name}")));
-    if changed.count > changed.names.len() {
-        note(&format!("- and {} more", changed.count - changed.names.len()));
+fn show(changed: &[Sequence]) {
+    note(&format!("Stored blocks in which a command gets another result: {}", changed.len()));
+    changed.iter().take(LISTED_MAX).for_each(|block| note(&format!("- block {block}")));
+    if changed.len() > LISTED_MAX {
+        note(&format!("- and {} more", changed.len() - LISTED_MAX));
     }
 }
 
@@ -49,11 +52,12 @@ impl Rebuild {
             }
         };
         let (mut changed, mut is_approved) = (0, false);
-        let approve = |commands: &ChangedCommands| {
-            show(commands);
-            changed = commands.count;
-            is_approved = !self.dry_run
-                && (changed == 0 || self.yes || confirm("Change these confirmed commands?") == Some(true));
+        let approve = |blocks: &[Sequence]| {
+            show(blocks);
+            changed = blocks.len();
+            // The list lacks commands whose writes alone change, and those that a crash left unsaved.
+            is_approved =
+                !self.dry_run && (self.yes || confirm("Let confirmed commands change?") == Some(true));
             is_approved
         };
         let kept = rebuild_state(&home, applications, progress, approve).map_err(|error| match error {
@@ -66,7 +70,7 @@ impl Rebuild {
             ));
         }
         let kept = kept.map(|path| path.to_string_lossy().into_owned());
-        let shown = json!({"rebuilt": kept.is_some(), "old_state": kept, "changed_commands": changed});
+        let shown = json!({"rebuilt": kept.is_some(), "old_state": kept, "changed_blocks": changed});
         output.print(&shown, |_| self.describe(kept.as_deref()))
     }
 

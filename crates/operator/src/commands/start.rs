@@ -129,7 +129,7 @@ async fn serve(
         Some(transport) if !node.has_custom_transport() => node.transport(transport).open_ports(),
         _ => node.open_ports(),
     };
-    let mut running = https::attach(node, home, settings, &mut endpoint)?.stops_cleanly().start().await?;
+    let mut running = https::attach(node, home, settings, &mut endpoint)?.start().await?;
     SnapshotMarker::clear(home.root());
     // Install the signal handlers before announcing the start, so that a signal sent in
     // response is handled.

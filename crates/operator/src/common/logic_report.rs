@@ -28,8 +28,6 @@ pub(crate) struct Action {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 enum Reason {
-    /// The cluster adopts a name only once all replicas have it (E28).
-    NotAdopted,
     /// Fewer than `f + 1` replicas have the state after the last blocks (E26).
     BlocksNotExecuted,
     /// No logic is on a quorum of the replicas.
@@ -81,9 +79,6 @@ impl Action {
         let others = report.replicas.iter().filter(|replica| !runs_it(replica));
         let install = |reason, needed, replicas| Self { reason, run: program.into(), needed, replicas };
         let all_others: Vec<u16> = others.clone().map(|replica| replica.id).collect();
-        if reported.iter().all(|(_, logic)| !logic.is_agreed) {
-            return Some(install(Reason::NotAdopted, all_others.len(), all_others));
-        }
         let skipping: Vec<_> = reported.iter().filter(|(_, logic)| logic.skips_after.is_some()).collect();
         let go_back = |reason, needed: usize| {
             let run =
@@ -149,11 +144,6 @@ impl Action {
              message is gone"
         );
         match self.reason {
-            Reason::NotAdopted => (
-                "old and new logic can still confirm different results, because not all replicas name theirs"
-                    .into(),
-                format!("run the program with the logic {run} on {chosen}"),
-            ),
             Reason::BlocksNotExecuted => (
                 format!(
                     "writes are paused, because too few replicas have executed the last blocks of the logic {run}"
@@ -210,7 +200,7 @@ mod tests {
     // E24, E26, E28
     #[test]
     fn the_machines_that_must_act_are_named_in_each_stage_of_an_upgrade() {
-        use Reason::{BlocksNotExecuted, Minority, NoQuorum, NotAdopted, StateNotCopied};
+        use Reason::{BlocksNotExecuted, Minority, NoQuorum, StateNotCopied};
         let cases = [
             (["a a", "a a", "a a", "b a!"], Minority, "a", 1, vec![3]),
             (["a a", "a a", "b a", "b a!"], NoQuorum, "b", 1, vec![0, 1]),
@@ -222,7 +212,7 @@ mod tests {
             // Replica 0 lies.
             (["a a", "b b", "b a!", "b a!"], StateNotCopied, "a", 1, vec![2, 3]),
             (["x x!", "b a!", "b a!", "b a!"], BlocksNotExecuted, "a", 2, vec![1, 2, 3]),
-            (["a -", "a -", "unnamed", "offline"], NotAdopted, "a", 2, vec![2, 3]),
+            (["a -", "a -", "unnamed", "offline"], NoQuorum, "a", 1, vec![2, 3]),
         ];
         for (replicas, reason, run, needed, named) in cases {
             assert_eq!(action(replicas), Some((reason, run.into(), needed, named)), "{replicas:?}");

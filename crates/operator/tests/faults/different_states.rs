@@ -62,7 +62,7 @@ fn different_states_are_diagnosed_and_rebuilt_with_the_corrected_program() {
     drop(interrupted);
 
     let preview = net.run("rebuild --dry-run --home net/replica-0", "fixed", 0);
-    assert!(preview.contains("other writes: 1\n") && preview.contains("(`Obey`)"), "{preview}");
+    assert!(preview.contains("another result: 0\n"), "{preview}");
 
     // A script has nobody to ask, whichever output it wants.
     for output in ["text", "json"] {
@@ -129,29 +129,20 @@ fn doctor_compares_busy_replicas_at_one_block() {
     });
 }
 
-// E19
 #[test]
-fn only_a_rebuild_changes_confirmed_results() {
-    let test = "different_states::only_a_rebuild_changes_confirmed_results";
+fn a_rebuild_lists_the_blocks_whose_results_change() {
+    let test = "different_states::a_rebuild_lists_the_blocks_whose_results_change";
     let mut net = Net::create::<false>(test, 1, "--mode federated");
-    net.start(0, "");
-    net.stop(0);
-    let state = net.path("net/replica-0/data/state.redb");
-    let early = std::fs::read(&state).unwrap();
     net.start(0, "");
     assert_eq!(net.execute(["count"; 2]), 2);
     net.stop(0);
-    // A crash leaves such a state, but only if it comes before the idle replica has saved.
-    std::fs::write(&state, &early).unwrap();
+    let state = net.path("net/replica-0/data/state.redb");
+    let saved = std::fs::read(&state).unwrap();
 
     let preview = net.run("rebuild --dry-run --home net/replica-0", OTHER_RULES, 0);
-    assert!(preview.contains("other writes: 2\n"), "{preview}");
-    for command in ["check-upgrade", "start"] {
-        let refusal = net.run(&format!("{command} --home net/replica-0"), OTHER_RULES, 2);
-        assert!(refusal.contains("(`Obey`)") && refusal.contains("Start the previous program"), "{refusal}");
-    }
-    assert!(std::fs::read(&state).unwrap() == early);
-    assert!(net.run(&rebuild(0), OTHER_RULES, 0).contains("other writes: 2\n"));
+    assert!(preview.contains("another result: 2\n"), "{preview}");
+    assert!(std::fs::read(&state).unwrap() == saved);
+    assert!(net.run(&rebuild(0), OTHER_RULES, 0).contains("another result: 2\n"));
     net.start(0, OTHER_RULES);
     assert_eq!(net.execute(["count"]), 6);
 }
@@ -176,11 +167,10 @@ fn replicas_that_have_forgotten_their_history_rebuild_from_the_stable_checkpoint
     net.execute(["stamp"]);
     let count = pass_checkpoint(&net);
     net.until_printed("doctor --home net", "is late in erasing");
-    // Operators try a restart first. Its replay differs, so two replicas give up their savepoints.
+    // Operators try a restart first. Its replay gives yet another state.
     for (id, stamp) in ["e", "f"].into_iter().enumerate() {
         net.stop(id);
         net.start(id, stamp);
-        net.until_logged(id, "continues from its saved state");
         net.until_served(id, "/healthz", "HTTP");
     }
     for id in 0..4 {
@@ -190,6 +180,4 @@ fn replicas_that_have_forgotten_their_history_rebuild_from_the_stable_checkpoint
     (0..4).for_each(|id| net.start(id, "fixed"));
     assert_eq!(net.execute(["count"]), count + 1);
     net.until_agreed();
-    let copy = net.path("net/replica-0/data/state.redb.checkpoint");
-    until("the copy is deleted", TIMEOUT, || (!copy.exists()).then_some(()));
 }

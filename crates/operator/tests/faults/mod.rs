@@ -105,12 +105,16 @@ impl<const IS_PRIVATE: bool> StateMachine for Fragile<IS_PRIVATE> {
         Ok(COUNT.get(state, &()).unwrap_or(0))
     }
 
-    fn logic(&self) -> Option<Logic> {
+    fn logic(&self) -> Logic {
         match &*self.0 {
-            OLD_LOGIC => Some(Logic::named(OLD_LOGIC)),
-            NEW_LOGIC | LYING_LOGIC => Some(Logic::named(NEW_LOGIC)),
-            _ => None,
+            OLD_LOGIC => Logic::named(OLD_LOGIC),
+            NEW_LOGIC | LYING_LOGIC => Logic::named(NEW_LOGIC),
+            _ => Logic::versioned(),
         }
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(COUNT).add(STAMPS);
     }
 }
 

@@ -138,7 +138,7 @@ fn after_a_crash_of_all_replicas_status_says_where_to_run_the_previous_program()
     (0..4).for_each(|id| net.kill(id));
     (0..4).for_each(|id| net.start(id, NEW_LOGIC));
     net.until_printed("status --home net", "start the previous program (logic old) on 2 of these");
-    // Both programs now run side by side, which used to split a cluster without a named logic.
+    // Both programs now run side by side.
     net.install(2, OLD_LOGIC);
     net.install(3, OLD_LOGIC);
     net.until_logged(0, "the logic new is active");
@@ -173,9 +173,12 @@ fn a_cluster_without_a_named_logic_adopts_one_in_a_rolling_upgrade() {
     let mut net = Net::create::<false>(test, 4, "");
     (0..4).for_each(|id| net.start(id, ""));
     let writers = Writers::start(&net);
-    (0..3).for_each(|id| net.install(id, OLD_LOGIC));
-    net.until_printed("status --home net", "run the program with the logic old on replica 3");
-    net.install(3, OLD_LOGIC);
+    (0..2).for_each(|id| net.install(id, OLD_LOGIC));
+    net.until_printed(
+        "status --home net",
+        "run the program with the logic old on 1 of these: replica 2, replica 3",
+    );
+    (2..4).for_each(|id| net.install(id, OLD_LOGIC));
     net.until_active(OLD_LOGIC);
     (0..4).for_each(|id| net.install(id, NEW_LOGIC));
     net.until_active(NEW_LOGIC);

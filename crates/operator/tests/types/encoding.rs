@@ -187,6 +187,10 @@ impl StateMachine for Store {
     fn tables(&self, tables: &mut TableList) {
         tables.add(SAMPLES);
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
 }
 
 #[test]

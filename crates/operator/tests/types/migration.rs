@@ -72,4 +72,8 @@ impl StateMachine for Notes {
     fn tables(&self, tables: &mut TableList) {
         tables.add(VERSION).add(OLD_NOTES).add(NOTES);
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
 }

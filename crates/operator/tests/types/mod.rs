@@ -41,6 +41,10 @@ impl<K: Key + 'static, V: Codec + 'static, C: Codec + 'static> StateMachine for 
     fn tables(&self, tables: &mut TableList) {
         tables.add(Table::<K, V>::new("items"));
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
 }
 
 /// Runs a program in its own process, checks its exit code, and returns its standard output and

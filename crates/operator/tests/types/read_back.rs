@@ -5,7 +5,6 @@ use outvote::application::Sandbox;
 use outvote::prelude::*;
 use outvote::{Answer, Application};
 use outvote_node::shapes::WriteCheck;
-use std::io::{Read as _, Seek as _};
 
 #[derive(Serialize, Deserialize)]
 #[serde(untagged)]
@@ -34,8 +33,7 @@ impl<'de> Deserialize<'de> for Panicking {
     }
 }
 
-/// Its field says whether it lists a table.
-struct Careless(bool);
+struct Careless;
 
 impl StateMachine for Careless {
     type Command = u8;
@@ -51,6 +49,7 @@ impl StateMachine for Careless {
             2 => Table::<(), _>::new("odd").insert(state, &(), &Skipping::default()),
             3 => Table::<(), _>::new("odd").insert(state, &(), &Flattened::default()),
             5 => Table::<(), _>::new("odd").insert(state, &(), &Panicking(1)),
+            6 => Table::<(), _>::new("forgotten").insert(state, &(), &1_u8),
             _ => Table::<(), _>::new("text").insert(state, &(), &serde_json::json!({"a": 1}).to_string()),
         }
         Ok(())
@@ -61,15 +60,17 @@ impl StateMachine for Careless {
     }
 
     fn tables(&self, tables: &mut TableList) {
-        if self.0 {
-            tables.add(Table::<(), String>::new("text"));
-        }
+        tables.add(Table::<(), String>::new("text")).add(Table::<(), ()>::new("odd"));
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 
 #[test]
 fn the_sandbox_rejects_a_value_that_cannot_be_read_back() {
-    let mut sandbox = TypedSandbox::new(Careless(false));
+    let mut sandbox = TypedSandbox::new(Careless);
     for case in 0..4 {
         let Answer::Refused { code, message } = sandbox.untyped().apply(ADA, &[case]) else {
             panic!("{case}")
@@ -80,43 +81,11 @@ fn the_sandbox_rejects_a_value_that_cannot_be_read_back() {
             "{message}"
         );
     }
+    assert!(
+        matches!(sandbox.untyped().apply(ADA, &[5]), Answer::Refused { code, .. } if code == "unwritable-table")
+    );
     assert_eq!(sandbox.query(()), Ok(false));
     assert_eq!(sandbox.execute(ADA, 4), Ok(()));
-}
-
-/// Ignores the sandbox's request to reject writes, and so behaves like a deployed replica.
-struct Deployed<A>(A);
-
-impl<A: Application> Application for Deployed<A> {
-    fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
-        self.0.apply(context, operation, state)
-    }
-
-    fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
-        self.0.query(query, state)
-    }
-}
-
-#[test]
-fn a_debug_build_that_lists_no_tables_executes_like_a_release_build_and_warns_once() {
-    let outcome = |check, case| {
-        let mut application = Careless(false).into_application();
-        application.set_write_check(check);
-        let mut sandbox = Sandbox::new(Deployed(application));
-        (sandbox.apply(ADA, &[case]), sandbox.read(|state| state.prefix(b"odd", 2)))
-    };
-    let mut log = tempfile::tempfile().unwrap();
-    let subscriber = tracing_subscriber::fmt().with_writer(log.try_clone().unwrap()).finish();
-    tracing::subscriber::with_default(subscriber, || {
-        for case in [0, 1, 5] {
-            let release = outcome(WriteCheck::Off, case);
-            assert_eq!(release.1.len(), 1, "{case}");
-            assert_eq!(outcome(WriteCheck::Stop, case), release, "{case}");
-        }
-    });
-    let mut text = String::new();
-    log.rewind().and_then(|()| log.read_to_string(&mut text)).unwrap();
-    assert_eq!(text.matches("table `odd` could never be read back").count(), 1, "{text}");
 }
 
 struct CarelessInit;
@@ -139,6 +108,14 @@ impl StateMachine for CarelessInit {
     fn query(&self, (): (), _: &StateReader<'_>) -> Result<(), ()> {
         Ok(())
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(Table::<(), ()>::new("odd"));
+    }
 }
 
 #[test]
@@ -155,23 +132,27 @@ async fn a_debug_replica_stops_instead_of_disagreeing_with_release_replicas() {
         return;
     }
     let directory = tempfile::tempdir().unwrap();
-    let open = |check| {
-        let mut application = Careless(true).into_application();
+    let open = |check, case: u8| {
+        let mut application = Careless.into_application();
         application.set_write_check(check);
-        Embedded::open(directory.path().join("ada"), application)
+        Embedded::open(directory.path().join(case.to_string()), application)
     };
-    let mut debug = open(WriteCheck::Stop).await.unwrap();
-    let client = debug.client().await.unwrap().typed::<Careless>();
-    let command = tokio::spawn(async move { client.execute(0).await.is_ok() });
-    let failure = debug.failure().await.to_string();
-    assert!(failure.contains("table `odd` could never be read back"), "{failure}");
-    command.abort();
-    debug.stop().await;
+    for (case, problem) in
+        [(0, "table `odd` could never be read back"), (6, "table `forgotten` is not listed")]
+    {
+        let mut debug = open(WriteCheck::Stop, case).await.unwrap();
+        let client = debug.client().await.unwrap().typed::<Careless>();
+        let command = tokio::spawn(async move { client.execute(case).await.is_ok() });
+        let failure = debug.failure().await.to_string();
+        assert!(failure.contains(problem), "{failure}");
+        command.abort();
+        debug.stop().await;
 
-    // The same block gives a release build the result that it has always had.
-    let release = open(WriteCheck::Off).await.unwrap();
-    let client = release.client().await.unwrap().typed::<Careless>();
-    client.execute(4).await.unwrap();
-    assert!(client.query_latest(()).await.unwrap());
-    release.stop().await;
+        // The same block gives a release build the result that it has always had.
+        let release = open(WriteCheck::Off, case).await.unwrap();
+        let client = release.client().await.unwrap().typed::<Careless>();
+        client.execute(4).await.unwrap();
+        assert_eq!(client.query_latest(()).await.unwrap(), case == 0);
+        release.stop().await;
+    }
 }

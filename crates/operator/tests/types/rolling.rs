@@ -30,6 +30,14 @@ impl Application for Installed {
     fn rules_switch(&self) -> Option<Box<dyn RulesSwitch>> {
         self.0.rules_switch()
     }
+
+    fn logic(&self) -> Logic {
+        self.0.logic()
+    }
+
+    fn is_private(&self) -> bool {
+        false
+    }
 }
 
 // E17

@@ -46,6 +46,10 @@ impl<const IS_UNLISTED: bool> StateMachine for Old<IS_UNLISTED> {
             tables.add(VERSION).add(NOTES);
         }
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
 }
 
 /// The upgrade that simply adds a field to the stored type.
@@ -69,6 +73,10 @@ impl StateMachine for Broken {
     fn tables(&self, tables: &mut TableList) {
         tables.add(VERSION).add(Table::<u64, Note>::new("notes"));
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -84,8 +92,10 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
         lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     };
 
-    // A program that lists no tables leaves no record.
-    let replica = Embedded::open(&home, Old::<true>.into_application()).await.unwrap();
+    // A program that lists no tables leaves no record. Only a release build lets it run.
+    let mut unlisted = Old::<true>.into_application();
+    outvote::Application::set_write_check(&mut unlisted, outvote_node::shapes::WriteCheck::Off);
+    let replica = Embedded::open(&home, unlisted).await.unwrap();
     let old = replica.client().await.unwrap().typed::<Old<true>>();
     for id in 0..20 {
         old.execute(OldCommand::Write(id, format!("outvote status {id}"))).await.unwrap();

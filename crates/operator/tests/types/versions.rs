@@ -98,6 +98,7 @@ pub(super) const SECOND: Notes<Note, 2> = Notes(PhantomData);
 pub(super) const THIRD: Notes<Swapped, 3> = Notes(PhantomData);
 
 impl<N: Stored, const RULES: u16, const QUERIES: u16> StateMachine for Notes<N, RULES, QUERIES> {
+    const PRIVATE: bool = false;
     const RULES: u16 = RULES;
     const QUERY_VERSION: u16 = QUERIES;
     type Command = (u8, Option<String>);
@@ -120,6 +121,10 @@ impl<N: Stored, const RULES: u16, const QUERIES: u16> StateMachine for Notes<N, 
 
     fn tables(&self, tables: &mut TableList) {
         tables.add(N::TABLE);
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -43,6 +43,7 @@ use std::path::{Path, PathBuf};
 /// #         Answer::done(Vec::new())
 /// #     }
 /// #     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer { Answer::done(Vec::new()) }
+/// #     fn logic(&self) -> outvote::application::Logic { outvote::logic!() }
 /// # }
 ///
 /// # async fn run() -> Result<(), Box<dyn std::error::Error>> {

@@ -1,6 +1,7 @@
 //! `Client::execute`: automatic batching, order, isolation between commands, timeouts and limits.
 
 use crate::support::{count_of, leader, until};
+use outvote::application::Logic;
 use outvote::client::{ClientBuilder, ClientConfig, ClientError, ExecuteError, Executed, Execution, Outcome};
 use outvote::committee::ReplicaId;
 use outvote::protocol::Nonce;
@@ -35,6 +36,14 @@ impl Application for Echo {
 
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         Answer::done(Vec::new())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -55,6 +55,8 @@ pub(crate) enum Rejection {
 }
 
 impl StateMachine for Files {
+    const PRIVATE: bool = false;
+
     type Command = Command;
     type Output = BlobId;
     type Query = Access;
@@ -115,6 +117,14 @@ impl StateMachine for Files {
             Access::Download => BlobAccess::Download,
             Access::Upload => BlobAccess::Upload,
         }
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(BLOBS);
     }
 }
 

@@ -5,7 +5,7 @@ use crate::privacy::behind_delay;
 use crate::support::{PATIENCE, settled, until};
 use crate::wire::{connect_to, receive, say};
 use outvote::blobs::{BlobError, Manifest};
-use outvote::client::{ClientConfig, Outcome, Relay, RelayError, SubscriptionError};
+use outvote::client::{ClientConfig, Outcome, Relay, RelayError};
 use outvote::codec::Codec;
 use outvote::committee::ReplicaId;
 use outvote::prelude::*;
@@ -152,10 +152,11 @@ async fn a_stranger_learns_nothing(delay: Duration) {
     stranger.pry(proven.sequence).await;
     let replayed = Client::caller_query(b, Query::With(a).to_bytes().unwrap()).unwrap();
     assert_eq!(stranger.rejection_of(replayed).await, "caller-not-proven");
-    let refusal = eve.subscribe(Cursor::START).next().await.unwrap().err();
-    assert!(
-        matches!(&refusal, Some(SubscriptionError::Client(error)) if error.to_string().contains("private"))
-    );
+    let refusal = match eve.untyped().follow(Sequence(1)).await {
+        Ok(mut blocks) => blocks.next().await.unwrap().err(),
+        Err(error) => Some(error),
+    };
+    assert!(refusal.is_some_and(|error| error.to_string().contains("private")));
     for path in ["/status", "/metrics", "/readyz", "/openapi.json"] {
         let address = cluster.http(FIRST).unwrap().to_string();
         let page = outvote_testkit::http::get(&address, path).await.unwrap_or_else(|error| error.to_string());

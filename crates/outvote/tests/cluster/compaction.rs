@@ -13,6 +13,8 @@ const LAST: ReplicaId = ReplicaId(2);
 struct Rows;
 
 impl StateMachine for Rows {
+    const PRIVATE: bool = false;
+
     type Command = u8;
     type Output = ();
     type Query = ();
@@ -30,6 +32,14 @@ impl StateMachine for Rows {
 
     fn clone_for_queries(&self) -> Option<Self> {
         Some(Self)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(ROWS);
     }
 }
 

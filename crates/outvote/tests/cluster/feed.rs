@@ -29,8 +29,6 @@ pub(crate) struct Notes {
 }
 
 impl StateMachine for Notes {
-    const PRIVATE: bool = true;
-
     type Command = String;
     type Output = u64;
     type Query = ();
@@ -56,12 +54,16 @@ impl StateMachine for Notes {
         Ok(())
     }
 
-    fn logic(&self) -> Option<Logic> {
-        self.logic.map(Logic::named)
+    fn logic(&self) -> Logic {
+        self.logic.map_or(Logic::versioned(), Logic::named)
     }
 
     fn name(&self) -> Option<&str> {
         Some("notes")
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(NOTES).add(COUNT);
     }
 }
 

@@ -14,6 +14,7 @@ const LIVE_ROWS: u16 = 16;
 struct Overwriting;
 
 impl StateMachine for Overwriting {
+    const PRIVATE: bool = false;
     const FORGET_AFTER: Option<Duration> = Some(Duration::from_secs(1));
 
     type Command = (u16, String);
@@ -33,6 +34,14 @@ impl StateMachine for Overwriting {
 
     fn clone_for_queries(&self) -> Option<Self> {
         Some(Self)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(ROWS);
     }
 }
 

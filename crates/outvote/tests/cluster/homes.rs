@@ -1,5 +1,6 @@
 //! Tests that a replica directory is bound to one application.
 
+use outvote::application::Logic;
 use outvote::committee::{Member, MemberEntry, Parameters};
 use outvote::{
     Answer, Application, CommitteeFile, Context, KeyPair, Node, NodeDir, NodeError, StateReader, StateWriter,
@@ -20,6 +21,14 @@ impl Application for Named {
 
     fn application_name(&self) -> Option<&str> {
         self.0
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

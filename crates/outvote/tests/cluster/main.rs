@@ -8,11 +8,10 @@ mod blob_app;
 mod messenger;
 mod support;
 
+mod adoption;
 mod batching;
 mod blob_service;
 mod callers;
-mod changed_programs;
-mod changed_results;
 mod changes;
 mod compaction;
 mod counting;

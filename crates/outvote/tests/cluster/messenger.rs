@@ -36,8 +36,6 @@ impl StateMachine for Messenger {
     type Response = Vec<String>;
     type Error = String;
 
-    const PRIVATE: bool = true;
-
     fn apply(
         &self,
         at: &Context,
@@ -86,5 +84,13 @@ impl StateMachine for Messenger {
     fn may_access(&self, _: Query, id: BlobId, state: &StateReader<'_>) -> BlobAccess {
         let is_owner = FILES.get(state, &id).is_some_and(|(owner, _)| Some(owner) == state.caller());
         if is_owner { BlobAccess::Upload } else { BlobAccess::Denied }
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(MESSAGES).add(COUNT).add(FILES);
     }
 }

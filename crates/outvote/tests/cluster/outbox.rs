@@ -1,6 +1,7 @@
 //! Tests that requests in the outbox survive a restart of the client program.
 
 use crate::support::{PATIENCE, count_of, settled, until};
+use outvote::application::Logic;
 use outvote::client::{Outbox, OutboxError, OutboxEvent, Outcome};
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Nonce, Operation};
@@ -28,6 +29,14 @@ impl Application for Journal {
 
     fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
         Answer::done(state.get(b"all").as_deref().unwrap_or_default().to_vec())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -1,6 +1,7 @@
 //! The three outcomes: committed, rejected, pending.
 
 use crate::support::{Counter, count_up, error_of, final_count, settled};
+use outvote::application::Logic;
 use outvote::client::{ClientError, Outcome};
 use outvote::committee::ReplicaId;
 use outvote::keys::SessionKey;
@@ -90,6 +91,14 @@ impl Application for NonDeterministic {
 
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         Answer::done(vec![self.0])
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

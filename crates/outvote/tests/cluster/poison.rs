@@ -2,6 +2,7 @@
 //! continues.
 
 use crate::support::{Counter, assert_counts, count_up, own, settled, until, until_caught_up};
+use outvote::application::Logic;
 use outvote::client::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Operation};
@@ -26,6 +27,14 @@ impl Application for Fragile {
 
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
         self.0.query(query, state)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::support::{PATIENCE, settled, until};
 use crate::wire::{connect_to, receive, say};
+use outvote::application::Logic;
 use outvote::client::{ClientConfig, Outcome};
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Nonce, Operation, Sequence};
@@ -29,6 +30,14 @@ impl Application for Vault {
 
     fn query(&self, query: &[u8], _: &StateReader<'_>) -> Answer {
         if query == PASSWORD { Answer::done(SECRET.to_vec()) } else { Answer::refused("denied", "no") }
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

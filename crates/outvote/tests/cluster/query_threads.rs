@@ -24,6 +24,8 @@ type Gate = Sender<()>;
 struct Gated(UnboundedSender<Gate>);
 
 impl StateMachine for Gated {
+    const PRIVATE: bool = false;
+
     type Command = u8;
     type Output = ();
     type Query = bool;
@@ -46,6 +48,14 @@ impl StateMachine for Gated {
 
     fn clone_for_queries(&self) -> Option<Self> {
         Some(self.clone())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(VALUE);
     }
 }
 
@@ -127,6 +137,14 @@ impl Application for Threaded {
 
     fn clone_for_queries(&self) -> Option<Box<dyn Application>> {
         Some(Box::new(Counter::default()))
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

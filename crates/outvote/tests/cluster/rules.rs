@@ -1,5 +1,6 @@
 //! A cluster starts with the newest rules version that all of its replicas support.
 
+use outvote::application::Logic;
 use outvote::committee::ReplicaId;
 use outvote::{Answer, Application, Cluster, Context, StateReader, StateWriter};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -18,6 +19,14 @@ impl Application for SupportsRules {
 
     fn newest_rules(&self) -> Option<u16> {
         Some(self.0)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -3,6 +3,7 @@
 
 use crate::disks::copy;
 use crate::support::{Counter, count_up};
+use outvote::application::Logic;
 use outvote::committee::ReplicaId;
 use outvote::{Answer, Application, Cluster, Context, Embedded, Mode, NodeDir, StateReader, StateWriter};
 use outvote_directory::start::Step;
@@ -22,12 +23,9 @@ struct Program {
     name: &'static str,
     /// The value that `init` writes.
     greeting: u8,
-    /// The value that each command writes.
-    logic: u8,
 }
 
-const ORIGINAL: Program = Program { name: "counter", greeting: 1, logic: 1 };
-const FIXED: Program = Program { logic: 2, ..ORIGINAL };
+const ORIGINAL: Program = Program { name: "counter", greeting: 1 };
 
 impl Application for Program {
     fn application_name(&self) -> Option<&str> {
@@ -39,12 +37,19 @@ impl Application for Program {
     }
 
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
-        state.put(b"logic", &[self.logic]);
         Counter { is_wrong: None }.apply(context, operation, state)
     }
 
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
         Counter { is_wrong: None }.query(query, state)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 
@@ -102,30 +107,18 @@ fn refusal(home: &NodeDir, program: impl Application) -> String {
 }
 
 /// Follows the remedies until `program` has a plan, and returns that.
-async fn follow_remedies(home: &NodeDir, program: Program) -> Vec<Step> {
+fn follow_remedies(home: &NodeDir, program: Program) -> Vec<Step> {
     let mut followed = Vec::new();
     loop {
         if let Ok(plan) = interrupt_start(home, Box::new(program), 0) {
             return plan;
         }
         let error = refusal(home, program);
-        let remedy =
-            diagnose(home).unwrap().refusal.map_or(Remedy::SaveWithPreviousProgram, |found| found.0.remedy);
+        let remedy = diagnose(home).unwrap().refusal.unwrap().0.remedy;
         assert!(!followed.contains(&remedy), "{remedy:?} has not helped: {error}");
         followed.push(remedy);
-        match remedy {
-            Remedy::MoveStateAway => fs::remove_file(home.root().join(ReplicaFile::State)).unwrap(),
-            Remedy::SaveWithPreviousProgram => {
-                assert!(
-                    error.contains(&remedy.to_string()) && error.contains("stop every upgraded"),
-                    "{error}"
-                );
-                let replica = Embedded::open(home.root(), ORIGINAL).await.unwrap();
-                replica.client().await.unwrap().query_stale(Vec::new()).await.unwrap();
-                replica.stop().await;
-            }
-            other => panic!("{other:?} is the wrong remedy for: {error}"),
-        }
+        assert_eq!(remedy, Remedy::MoveStateAway, "{error}");
+        fs::remove_file(home.root().join(ReplicaFile::State)).unwrap();
     }
 }
 
@@ -146,31 +139,24 @@ const HARMS: [(&str, Harm); 5] = [
     }),
 ];
 
-// E11, E19
+// E11
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow"]
 async fn a_start_that_is_interrupted_after_any_step_keeps_every_confirmed_write() {
     let original = used_directory().await;
     let mut tried = Vec::new();
     for (what, harm) in HARMS {
-        for program in [ORIGINAL, FIXED] {
-            let (_folder, home) = copy_of(original.path());
-            harm(&home);
-            let plan = follow_remedies(&home, program).await;
-            for steps in 0..=plan.len() {
-                let (_folder, home) = copy_of(home.root());
-                interrupt_start(&home, Box::new(program), steps).unwrap();
-                assert_eq!(
-                    run(&home, program).await,
-                    WRITES + 1,
-                    "{what}, {program:?}, {:?}",
-                    &plan[..steps]
-                );
-            }
-            tried.extend(plan);
+        let (_folder, home) = copy_of(original.path());
+        harm(&home);
+        let plan = follow_remedies(&home, ORIGINAL);
+        for steps in 0..=plan.len() {
+            let (_folder, home) = copy_of(home.root());
+            interrupt_start(&home, Box::new(ORIGINAL), steps).unwrap();
+            assert_eq!(run(&home, ORIGINAL).await, WRITES + 1, "{what}, {:?}", &plan[..steps]);
         }
+        tried.extend(plan);
     }
-    for step in [Step::RecordApplication, Step::SetStateAside, Step::DeleteSavepoint] {
+    for step in [Step::RecordApplication, Step::SetStateAside] {
         assert!(tried.contains(&step), "no plan had {step:?}");
     }
 }
@@ -194,13 +180,13 @@ async fn a_program_can_be_checked_without_the_keys_and_without_a_change() {
     let check = |program: Program| check_program(&home, Box::new(program)).map_err(|error| error.to_string());
     assert!(check(Program { name: "other", ..ORIGINAL }).unwrap_err().contains("belongs to the application"));
     assert!(check(Program { greeting: 2, ..ORIGINAL }).unwrap_err().contains("`init`"));
-    assert_eq!(check(FIXED), Ok(()));
+    assert_eq!(check(ORIGINAL), Ok(()));
     assert!(contents(home.root()) == before, "a file was changed");
     spoil(&home, ReplicaFile::State);
-    assert_eq!(check(FIXED), Ok(()));
+    assert_eq!(check(ORIGINAL), Ok(()));
 }
 
-// E16, E19
+// E16
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_program_leaves_the_saved_state_to_the_next_one() {
     let folder = used_directory().await;
@@ -209,7 +195,7 @@ async fn a_refused_program_leaves_the_saved_state_to_the_next_one() {
     // A refused program must not claim the directory either.
     fs::remove_file(home.application_file()).unwrap();
     assert!(refusal(&home, Program { name: "other", greeting: 2, ..ORIGINAL }).contains("`init`"));
-    assert_eq!(run(&home, FIXED).await, WRITES + 1);
+    assert_eq!(run(&home, ORIGINAL).await, WRITES + 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -231,10 +217,8 @@ async fn damage_to_each_file_means_what_the_list_of_files_says() {
     }
     let (_folder, home) = copy_of(&original);
     let tolerated = with_damage(Damage::Harmless).chain(with_damage(Damage::AssumesWorst));
-    // The suspicion makes the replica set its state aside, which a damaged predecessor forbids. A
-    // damaged record of the last run would then rightly stop the start (E22).
-    let conflicting = [ReplicaFile::DamagedState, ReplicaFile::LastRun];
-    tolerated.filter(|file| !conflicting.contains(file)).for_each(|file| spoil(&home, file));
+    // The suspicion makes the replica set its state aside, which a damaged predecessor forbids.
+    tolerated.filter(|file| *file != ReplicaFile::DamagedState).for_each(|file| spoil(&home, file));
     spoil(&home, ReplicaFile::CurrentCommittee);
     spoil(&home, ReplicaFile::MembershipGossip);
     let replica = Embedded::open(home.root(), Counter::default()).await.unwrap();

@@ -1,6 +1,7 @@
 //! Tests saving, verifying and restoring the blobs of a snapshot.
 
 use crate::support::count_up;
+use outvote::application::Logic;
 use outvote::protocol::{Sequence, WallTime};
 use outvote::snapshot::{SnapshotError, SnapshotWriter};
 use outvote::{Answer, Application, Context, Embedded, NodeDir, Snapshot, StateReader, StateWriter};
@@ -46,6 +47,14 @@ impl Application for Album {
             }
         };
         state.range(&from.to_bytes(), &[0xff], limit).into_iter().map(kept).collect()
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::support::{PATIENCE, settled, until};
 use crate::wire::{connect_to, receive, say};
-use outvote::application::Account;
+use outvote::application::{Account, Logic};
 use outvote::committee::ReplicaId;
 use outvote::keys::sign_request;
 use outvote::protocol::{Blob, Nonce, Operation};
@@ -28,6 +28,14 @@ impl Application for Club {
     fn account_of(&self, _: &PublicKey, operation: &[u8], _: &StateReader<'_>) -> Account {
         if operation == INVITATION { Account::named(operation) } else { Account::Stranger }
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
+    }
 }
 
 /// Has no accounts, and accepts the commands that start with the invitation.
@@ -46,6 +54,14 @@ impl Application for OpenClub {
 
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         Answer::done(Vec::new())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -1,5 +1,6 @@
 //! Applications and helpers that the tests share.
 
+use outvote::application::Logic;
 use outvote::client::{ClientError, Outcome, SubmitResult};
 use outvote::committee::ReplicaId;
 use outvote::{Answer, Application, Client, Cluster, Context, StateReader, StateWriter};
@@ -52,6 +53,14 @@ impl Application for Counter {
             answer.resize(BIG_BYTES, 7);
         }
         Answer::done(answer)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

@@ -26,7 +26,6 @@ impl StateMachine for Clock {
     type Query = ();
     type Response = String;
     type Error = String;
-    const PRIVATE: bool = true;
 
     fn init(&self, state: &mut StateWriter<'_>) {
         LOG.insert(state, &(), &self.0.to_owned());
@@ -49,6 +48,14 @@ impl StateMachine for Clock {
 
     fn query(&self, (): (), state: &StateReader<'_>) -> Result<String, String> {
         Ok(LOG.get(state, &()).unwrap_or_default())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(LOG);
     }
 }
 

@@ -37,6 +37,8 @@ fn post_count(state: &impl ReadState) -> u64 {
 }
 
 impl StateMachine for Board {
+    const PRIVATE: bool = false;
+
     type Command = Command;
     type Output = u64;
     type Query = Command;
@@ -68,6 +70,14 @@ impl StateMachine for Board {
         reversed.reverse();
         assert!(POSTS.iter(state).eq(reversed));
         Ok(post_count(state))
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(POSTS);
     }
 }
 
@@ -238,6 +248,8 @@ async fn operations_that_bypass_apply_are_concealed(cluster: &Cluster, board: &T
 struct Mismatched;
 
 impl StateMachine for Mismatched {
+    const PRIVATE: bool = false;
+
     type Command = Command;
     type Output = [String; 4];
     type Query = Command;
@@ -250,6 +262,14 @@ impl StateMachine for Mismatched {
 
     fn query(&self, _: Command, _: &StateReader<'_>) -> Result<Self::Response, BoardError> {
         unreachable!("no replica runs this state machine")
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(POSTS);
     }
 }
 

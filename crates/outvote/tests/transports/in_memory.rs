@@ -134,29 +134,6 @@ async fn host_addresses_in_the_committee_are_never_dialled() {
     }
 }
 
-// E21
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "slow"]
-async fn a_replica_that_slept_through_an_upgrade_compares_its_state_before_it_answers() {
-    let mut peers = started(Peers::new(3, Mode::Federated)).await;
-    peers.stop(2).await;
-    assert_eq!(add(&peers.client(peers.network.clone()).await).await, 1);
-    peers.until_total(1).await;
-    // The new program computes another total for the command that this replica has missed.
-    peers.start(2, Adds(1000)).await;
-    let executed = |index| *peers.handle(index).last_executed().borrow();
-    until("the sleeper has executed the missed command", || executed(2) >= executed(0)).await;
-    assert_eq!(peers.handle(2).query(Vec::new()).await, None);
-    for index in [0, 1] {
-        peers.stop(index).await;
-    }
-    for index in [0, 1] {
-        peers.start(index, Adds(1000)).await;
-    }
-    peers.until_total(1).await;
-    peers.stop_all().await;
-}
-
 /// A transport that reaches nobody.
 struct Unplugged;
 

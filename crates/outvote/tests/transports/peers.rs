@@ -1,5 +1,6 @@
 //! Test fixture: replicas that a program creates and starts itself.
 
+use outvote::application::Logic;
 use outvote::client::ClientBuilder;
 use outvote::committee::{Member, MemberEntry, Parameters};
 use outvote::replica::{Node, NodeDir, NodeHandle, RunningNode, Settings};
@@ -32,6 +33,14 @@ impl Application for Adds {
 
     fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
         Answer::done(state.get(b"total").unwrap_or_else(|| vec![0; 8]))
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

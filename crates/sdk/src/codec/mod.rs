@@ -36,8 +36,6 @@
 //! Some of those types can be written but never read back. The sandbox rejects such a write to a
 //! table, and so does a test `Cluster` in a debug build. Release builds store the value, and
 //! replicas must not disagree, so any other replica in a debug build stops with the same message.
-//! If the application [lists no tables](crate::StateMachine::tables), that replica stores the value
-//! and logs a warning instead.
 //!
 //! Serde handles a `Vec<u8>` one byte at a time. For fields of many kilobytes, the `serde_bytes`
 //! crate is faster and gives the same encoding.

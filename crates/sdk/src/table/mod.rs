@@ -1,17 +1,17 @@
 //! Typed, ordered tables in the replicated state. Start with [`Table`].
 
 mod bounds;
+mod checks;
 mod iter;
 mod key;
 mod list;
-mod read_back;
 mod upgrades;
 
 pub use bounds::{KeyPrefix, KeyRange};
+pub(crate) use checks::Checks;
 pub use iter::Iter;
 pub use key::{AsKey, Key};
 pub use list::{KeyShape, TableList};
-pub(crate) use read_back::Checking;
 
 use crate::codec::{Codec, with_scratch};
 use outvote_application::rules::format_key;
@@ -78,6 +78,7 @@ impl ReadState for StateWriter<'_> {
 /// | `value-too-long` | An encoded value exceeds 1 MiB |
 /// | `too-much-written` | One command writes more than 16 MiB |
 /// | `unwritable-table` | A value cannot be encoded or, [in tests](crate::codec), read back |
+/// | `unlisted-table` | In tests, [`tables`](crate::StateMachine::tables) does not list the table |
 /// | `unreadable-table` | A stored key or value does not match the table's types |
 ///
 /// Your code keeps running after such a failure, but further writes may be ignored and iterators
@@ -118,26 +119,26 @@ impl<K: Key, V: Codec> Table<K, V> {
     /// Returns the value for `key`, if there is one.
     #[must_use]
     pub fn get(&self, state: &impl ReadState, key: &(impl AsKey<K> + ?Sized)) -> Option<V> {
-        let state = state.as_reader();
+        let state = self.checked(state);
         self.with_key(key, |key| self.decode_value(state, key, &state.get(key)?))
     }
 
     /// Returns true if the table has a value for `key`.
     #[must_use]
     pub fn contains_key(&self, state: &impl ReadState, key: &(impl AsKey<K> + ?Sized)) -> bool {
-        self.with_key(key, |key| state.as_reader().get(key).is_some())
+        self.with_key(key, |key| self.checked(state).get(key).is_some())
     }
 
     /// Stores `value` under `key`, replacing any previous value.
     pub fn insert(&self, state: &mut StateWriter<'_>, key: &(impl AsKey<K> + ?Sized), value: &V) {
         self.with_key(key, |bytes| {
             let key_length = bytes.len();
-            let version = self.active_format(state.reader());
+            let version = self.active_format(self.checked(state));
             let written = if let Some(format) = self.former_format(version) {
                 (format.write)(value, bytes)
             } else {
                 let written = value.write_bytes(bytes);
-                read_back::check::<V>(
+                checks::check_readable::<V>(
                     state.reader(),
                     self.name,
                     written.as_ref().map(|()| &bytes[key_length..]),
@@ -163,7 +164,7 @@ impl<K: Key, V: Codec> Table<K, V> {
     pub fn remove(&self, state: &mut StateWriter<'_>, key: &(impl AsKey<K> + ?Sized)) {
         self.with_key(key, |key| {
             state.delete(key);
-            if self.active_format(state.reader()) > 1 {
+            if self.active_format(self.checked(state)) > 1 {
                 state.delete(&format_key(self.name, key));
             }
         });
@@ -171,7 +172,7 @@ impl<K: Key, V: Codec> Table<K, V> {
 
     /// Iterates over all entries.
     pub fn iter<'a>(&self, state: &'a impl ReadState) -> Iter<'a, K, V> {
-        self.starting_with(state.as_reader(), self.start())
+        self.starting_with(self.checked(state), self.start())
     }
 
     /// Iterates over the entries whose keys are in `range`, such as `(room, 100)..(room, 200)`.
@@ -189,7 +190,7 @@ impl<K: Key, V: Codec> Table<K, V> {
             Bound::Excluded(key) => at(key),
             Bound::Unbounded => prefix_end(&self.start()),
         };
-        Iter::new(*self, state.as_reader(), from, to)
+        Iter::new(*self, self.checked(state), from, to)
     }
 
     /// Iterates over the entries whose keys start with `prefix`.
@@ -204,7 +205,14 @@ impl<K: Key, V: Codec> Table<K, V> {
     ) -> Iter<'a, K, V> {
         let mut from = self.start();
         prefix.write_prefix(&mut from);
-        self.starting_with(state.as_reader(), from)
+        self.starting_with(self.checked(state), from)
+    }
+
+    /// Returns the state's reader. Every method that uses the state must call this.
+    fn checked<'a>(&self, state: &'a impl ReadState) -> StateReader<'a> {
+        let state = state.as_reader();
+        checks::check_listed(state, self.name);
+        state
     }
 
     fn starting_with<'a>(&self, state: StateReader<'a>, prefix: Vec<u8>) -> Iter<'a, K, V> {

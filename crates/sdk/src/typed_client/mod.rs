@@ -123,8 +123,8 @@ impl<M: StateMachine> TypedClient<M> {
     /// Streams the successful commands of all clients, starting at `from`. Use [`Cursor::START`]
     /// for the whole history, or [`latest_cursor`](Self::latest_cursor) for new commands only.
     ///
-    /// A private application has no subscriptions: use [`watch`](Self::watch) there, or a `Feed` in
-    /// a program that runs a replica.
+    /// This compiles only if [`StateMachine::PRIVATE`] is false. In a private application, use
+    /// [`watch`](Self::watch), or a `Feed` in a program that runs a replica.
     ///
     /// A client can have several subscriptions. Each one after the first opens its own connections.
     ///
@@ -141,13 +141,23 @@ impl<M: StateMachine> TypedClient<M> {
     /// # Ok(()) }
     /// ```
     pub fn subscribe(&self, from: Cursor) -> Subscription<M::Command, M::Output> {
+        const { Self::assert_public() };
         Subscription::new(self.client.clone(), from, Codec::from_bytes, M::decode_output)
     }
 
     /// Like [`subscribe`](Self::subscribe), but without the commands. Use this if the state machine
     /// hides commands with [`StateWriter::conceal`](crate::StateWriter::conceal).
     pub fn subscribe_outputs(&self, from: Cursor) -> Subscription<(), M::Output> {
+        const { Self::assert_public() };
         Subscription::new(self.client.clone(), from, |_| Ok(()), M::decode_output)
+    }
+
+    const fn assert_public() {
+        assert!(
+            !M::PRIVATE,
+            "a private application has no subscriptions. Use `watch` instead, or add \
+             `const PRIVATE: bool = false;` to the state machine to let anybody read all commands"
+        );
     }
 
     /// Returns a cursor after every command that has completed so far.

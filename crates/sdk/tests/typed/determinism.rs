@@ -84,6 +84,14 @@ impl StateMachine for Countdown {
     fn query(&self, (): (), _: &StateReader<'_>) -> Result<(), ()> {
         Ok(())
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(VALUE);
+    }
 }
 
 #[test]

@@ -43,6 +43,14 @@ impl StateMachine for Notes {
     fn is_enabled(&self, command: &Command, state: &StateReader<'_>) -> bool {
         !matches!(command, Command::Added) || NOTE.contains_key(state, &())
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(NOTE);
+    }
 }
 
 fn send(notes: &mut TypedSandbox<Notes>, command: &Command) -> Answer {

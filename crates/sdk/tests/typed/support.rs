@@ -26,6 +26,19 @@ where
     fn query(&self, step: u8, state: &StateReader<'_>) -> Result<u64, ()> {
         Ok(self.1(step, state))
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        // The tests give some tables several types, but only their names are checked.
+        for name in
+            ["files", "members", "names", "number", "numbers", "numbers\x01", "posts", "units", "value"]
+        {
+            tables.add(Table::<(), ()>::new(name));
+        }
+    }
 }
 
 pub(crate) const ADA: PublicKey = PublicKey([1; 32]);

@@ -215,3 +215,24 @@ fn tables_allocate_no_more_than_access_by_bytes() {
         assert!(typed <= bytes, "{typed} allocations against {bytes}");
     });
 }
+
+#[test]
+fn every_use_of_an_unlisted_table_is_rejected() {
+    const FORGOTTEN: Table<String, u8> = Table::new("forgotten");
+    let uses: [fn(&mut StateWriter<'_>); 7] = [
+        |state| FORGOTTEN.insert(state, "a", &1),
+        |state| FORGOTTEN.remove(state, "a"),
+        |state| _ = FORGOTTEN.get(state, "a"),
+        |state| _ = FORGOTTEN.contains_key(state, "a"),
+        |state| _ = FORGOTTEN.iter(state),
+        |state| _ = FORGOTTEN.range(state, String::new()..),
+        |state| _ = FORGOTTEN.prefix(state, "a"),
+    ];
+    let count = |_, state: &StateReader<'_>| FORGOTTEN.iter(state).count() as u64;
+    let queried = TypedSandbox::new(Script(|_, _: &mut StateWriter<'_>| (), count)).untyped().query(&[0]);
+    for answer in uses.map(run).iter().chain([&queried]) {
+        let (code, message) = rejection(answer);
+        assert_eq!(code, "unlisted-table");
+        assert!(message.contains("`forgotten`") && message.contains("`tables.add`"), "{message}");
+    }
+}

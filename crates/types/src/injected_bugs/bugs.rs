@@ -116,8 +116,7 @@ bugs! {
     OnlyLeaderTicks: "E15", "Only the leader submits a tick when a timer is due";
     GracePeriodSkipped: "E17", "A quorum switches the rules without waiting for the other replicas";
     SavedWithoutSavepoint: "E18", "Saving the state overwrites the checkpoint at which a restart should begin";
-    ChangedOutcomeKept: "E19", "Execution continues after a block has had other outcomes than before";
-    EarlyCheckpointSkipped: "E20", "A replica that starts between checkpoints waits for clients to cause the next";
+    EarlyCheckpointSkipped: "C27", "A replica that starts between checkpoints waits for clients to cause the next";
     OtherLogicExecutes: "E23", "A program executes blocks that belong to another logic";
     SavepointOfOtherLogicRestored: "E23", "A new program discards the saved state that it cannot compute again";
     SwitchWithoutQuorum: "E24", "One declaration switches the logic";
@@ -125,6 +124,7 @@ bugs! {
     WaitingReplicaOrdersRequests: "E25", "A replica without the active logic votes for clients' requests";
     CheckpointNotEndorsed: "E26", "A replica that has skipped blocks votes for no checkpoint";
     StopsWithPendingBlocks: "E27", "A clean stop does not wait for the blocks that the replica has voted for";
+    OrdersBeforeAdoption: "E28", "A cluster without a named logic orders commands while its programs differ";
     ForgetsWithoutCheckpoint: "C22", "Old blocks are discarded although no stable checkpoint covers them";
     ForgetsWithoutSavepoint: "C22", "A replica that has forgotten blocks cannot serve its checkpoint after a restart";
     CheckpointRequestsUnlimited: "C26", "Every checkpoint request causes a checkpoint";

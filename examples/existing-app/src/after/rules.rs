@@ -24,6 +24,14 @@ impl StateMachine for Chat {
     fn query(&self, (): (), _: &StateReader<'_>) -> Result<(), ()> {
         Ok(())
     }
+
+    fn logic(&self) -> Logic {
+        outvote::logic!()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(MESSAGES);
+    }
 }
 
 pub(super) async fn copy_messages(mut feed: Feed<Chat>, mut history: History) -> crate::Result<()> {

@@ -43,6 +43,14 @@ impl StateMachine for Sum {
     fn query(&self, (): (), state: &StateReader<'_>) -> Result<u64, ()> {
         TOTAL.get(state, &()).ok_or(())
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(TOTAL);
+    }
 }
 
 /// Starts the swarm of peer `number`, which counts from 1 and dials all earlier peers. Its

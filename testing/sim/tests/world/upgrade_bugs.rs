@@ -1,4 +1,4 @@
-//! The injected bugs in the rules for changing the logic (E23 to E27). `injected_bugs.rs` runs
+//! The injected bugs in the rules for changing the logic (E23 to E28). `injected_bugs.rs` runs
 //! these tests.
 
 use crate::common::upgrades;
@@ -38,4 +38,9 @@ fn a_waiting_replica_that_endorses_no_checkpoint_is_caught() {
 #[test]
 fn a_clean_stop_that_leaves_pending_blocks_is_caught() {
     is_caught_on(Bug::StopsWithPendingBlocks, upgrades::all_stop_at_once);
+}
+
+#[test]
+fn ordering_requests_before_the_adoption_of_a_logic_is_caught() {
+    is_caught_on(Bug::OrdersBeforeAdoption, upgrades::two_programs_start_a_cluster_without_a_name);
 }

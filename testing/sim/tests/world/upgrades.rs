@@ -2,6 +2,7 @@
 
 use crate::common::upgrades::*;
 use crate::common::*;
+use outvote_adversary::Behaviour;
 use outvote_sim::{Plan, UPGRADE_SEEDS};
 use outvote_types::Mode;
 
@@ -91,18 +92,35 @@ fn a_replica_that_slept_through_the_upgrade_or_lost_its_state_copies_the_state()
 
 // E28
 #[test]
-fn a_running_cluster_adopts_a_name_once_all_replicas_have_declared_it() {
-    let mut world = founded(Plan { first_edition: None, ..plan(4) });
-    for index in 0..4 {
-        assert!((0..4).all(|index| world.logic_position(index).is_none_or(|position| !position.is_agreed)));
+fn a_cluster_without_a_name_adopts_the_first_that_a_quorum_runs() {
+    assert_eq!(two_programs_start_a_cluster_without_a_name(), None);
+    // One replica is gone for good, and the others start days apart.
+    let mut world = founded(Plan { first_edition: None, liars: vec![(id(3), Behaviour::Honest)], ..plan(4) });
+    world.stop_cleanly(&[id(0), id(1), id(2), id(3)]);
+    for index in 0..3 {
         // This edition computes the same as the program without a name.
         world.install(&[id(index)], OLD);
-        assert_eq!(completes(&mut world, 5), None);
-        world.run_for(SECOND);
+        world.run_for(100 * SECOND);
     }
-    assert!(world.run_until(10 * SECOND, |world| world.all_run(OLD)));
-    roll(&mut world, &[0, 1, 2, 3]);
+    assert!(world.all_run(OLD));
+    roll(&mut world, &[0, 1, 2]);
     assert_eq!(ends_upgraded(world), None);
+}
+
+// E28
+#[test]
+fn a_running_cluster_adopts_a_name_in_a_rolling_upgrade() {
+    for (trust, replicas) in [(Mode::Byzantine, 4), (Mode::Federated, 3), (Mode::Federated, 1)] {
+        let mut world = founded(Plan { trust, first_edition: None, ..plan(replicas) });
+        for index in 0..replicas {
+            world.add_requests(0, 200);
+            world.run_for(SECOND / 100);
+            world.install(&[id(index)], OLD);
+            world.run_for(SECOND);
+        }
+        assert_eq!(completes(&mut world, 5), None);
+        assert!(world.run_until(70 * SECOND, |world| world.all_run(OLD)));
+    }
 }
 
 /// `outvote sim` runs more of these seeds.

@@ -11,7 +11,7 @@ use outvote_chat::{
     Registration, Title, capacity_statement, rules_statement, upgrade_statement,
 };
 use outvote_crypto::sign_body;
-use outvote_ledger::{Answer, Application, Context, Members, Sandbox, StateReader, StateWriter};
+use outvote_ledger::{Answer, Application, Context, Logic, Members, Sandbox, StateReader, StateWriter};
 use outvote_types::{Approval, BlobId, Committee, Digest, PublicKey, ReplicaId, Signature, WallTime, encode};
 use proptest::prelude::*;
 
@@ -68,6 +68,10 @@ impl Application for Program {
             return unknown("question");
         }
         Chat.query(query, state)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

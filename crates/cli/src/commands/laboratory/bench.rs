@@ -6,7 +6,7 @@ use crate::failure::{Failure, STOPPED};
 use crate::output::{Output, note};
 use clap::{Args, ValueEnum};
 use outvote::KeyPair;
-use outvote_bench::library::{self, replay_check, watched_scan};
+use outvote_bench::library::{self, watched_scan};
 use outvote_bench::load::{ReadCall, idle_watches};
 use outvote_bench::{
     BenchError, ChatOperations, LeaderFault, Options, PagesPlan, ReadsPlan, Signatures, SignedPart, reclaim,
@@ -160,16 +160,13 @@ pub(crate) struct Bench {
     /// given). Settings other than --seconds are ignored.
     #[arg(long, value_name = "ROWS", num_args = 0..=1, default_missing_value = "100000", conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "readers", "library", "upload", "watchers", "program"], value_parser = clap::value_parser!(u32).range(1000..=10_000_000))]
     watched_scan: Option<u32>,
-    /// Measures the throughput that the replay check costs instead. Other settings are ignored.
-    #[arg(long, conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "readers", "library", "upload", "watchers", "program", "watched_scan"])]
-    replay_check: bool,
     /// Measures the upload of a file of this many MiB instead (100 if no number is given): its time
     /// compared with writing the copies to disk, and the replicas' memory.
     #[arg(long, value_name = "MIB", num_args = 0..=1, default_missing_value = "100", conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "readers", "library", "share"], value_parser = clap::value_parser!(u8).range(1..=128))]
     upload: Option<u8>,
     /// Measures writes and memory while the replicas erase old history instead. --seconds becomes
     /// their `limits.forget_after`.
-    #[arg(long, conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "readers", "library", "upload", "watchers", "watched_scan", "replay_check", "share", "rate"])]
+    #[arg(long, conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "readers", "library", "upload", "watchers", "watched_scan", "share", "rate"])]
     reclaim: bool,
     /// With --upload: measures how much the upload delays messages on uplinks of this many Mbit/s.
     /// Requires permission to create Linux network namespaces.
@@ -222,22 +219,10 @@ fn measure_watched_scan(rows: u32, seconds: u64, output: Output) -> Result<(), F
     output.print(&variants?, |variants| watched_scan::to_text(variants))
 }
 
-fn measure_replay_check(output: Output) -> Result<(), Failure> {
-    let runtime = multi_thread_runtime()?;
-    let clusters = library::Clusters::start().map_err(failure_of)?;
-    let measuring = replay_check::measure(&clusters, replay_check::PLAN);
-    let loads = runtime.block_on(unless_stopped(async { measuring.await.map_err(failure_of) }));
-    clusters.stop();
-    output.print(&loads?, |loads| replay_check::to_text(loads))
-}
-
 impl Bench {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         if let Some(rows) = self.watched_scan {
             return measure_watched_scan(rows, self.seconds, output);
-        }
-        if self.replay_check {
-            return measure_replay_check(output);
         }
         if let Some(rounds) = self.library {
             return measure_library(rounds.into(), output);
@@ -350,7 +335,7 @@ impl Bench {
         if !is_default {
             files.set_all(&options.settings()).map_err(failure_of)?;
         }
-        let app = if self.pages.is_some() { "chat" } else { "kv" };
+        let app = if self.pages.is_some() { "chat" } else { outvote_bench::PublicKv::NAME };
         let mut cluster =
             Cluster::start_with_cpu_limit(&program, app, files, self.share).map_err(failure_of)?;
         let progress: &(dyn Fn(&str) + Sync) = &note;

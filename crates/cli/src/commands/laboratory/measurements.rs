@@ -84,8 +84,12 @@ async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Me
     let committee = dir.create(ClusterSettings { mode, ..ClusterSettings::of(replicas, port) })?;
     check_ports(&dir.listen_addresses(None)?)?;
     let program = std::env::current_exe().map_err(Failure::failed)?;
-    let mut cluster = Cluster::start(&program, "kv", ClusterFiles { folder: root.into(), committee })
-        .map_err(failure_of)?;
+    let mut cluster = Cluster::start(
+        &program,
+        outvote_bench::PublicKv::NAME,
+        ClusterFiles { folder: root.into(), committee },
+    )
+    .map_err(failure_of)?;
     let silent: &(dyn Fn(&str) + Sync) = &|_| {};
     let options = Options { clients: CLIENTS, measured: MEASURED, warm_up: WARM_UP, ..Options::default() };
     let peak = outvote_bench::throughput(&mut cluster, &options, silent).await.map_err(failure_of)?;

@@ -156,13 +156,10 @@ fn a_backup_needs_only_its_history_to_be_restored() {
     replica.stop();
     a_readable_directory_needs_consent(&stage);
     damage(&blobs(&stage, "backup")[0]);
-    damage(&root.join("data/outcomes"));
     fs::remove_file(root.join("keys/http.token")).unwrap();
     File::create(root.join("config/stray")).unwrap().set_len(1 << 30).unwrap();
     files_in(&stage.path("backup")).iter().for_each(|path| set_mode(path, 0o644));
-    for reason in
-        ["http.token is missing", ".blob was modified", "outcomes was modified", "add --skip-damaged"]
-    {
+    for reason in ["http.token is missing", ".blob was modified", "add --skip-damaged"] {
         fails(&stage, "restore backup --home new --successor --yes", 1, reason);
     }
     assert!(!stage.path("new").exists());
@@ -178,8 +175,6 @@ fn a_backup_needs_only_its_history_to_be_restored() {
     is_restored("new", HOME);
 
     fs::remove_file(root.join("config/stray")).unwrap();
-    // Without the index, nothing shows that the outcomes are damaged, so undo that damage.
-    damage(&root.join("data/outcomes"));
     fs::rename(stage.path("backup/backup.index"), stage.path("index")).unwrap();
     assert_eq!(json(&stage, "restore backup --dry-run --skip-damaged")["blobs"], 1);
     fs::rename(stage.path("index"), stage.path("backup/backup.index")).unwrap();

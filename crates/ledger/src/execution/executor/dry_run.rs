@@ -1,4 +1,4 @@
-//! Executes blocks without storing anything, to find out how a program handles them (E19).
+//! Executes blocks without storing anything, to find out how a program handles them.
 
 use super::Executor;
 use crate::error::ExecutionError;

@@ -4,9 +4,9 @@
 use super::Executor;
 use crate::error::ExecutionError;
 use crate::execution::initial_state::was_created_with_logic;
-use crate::execution::logic_record::LogicRecord;
+use crate::execution::logic_record::{LogicRecord, declarations_in};
 use crate::state::{Backend, BackendError, Key, layout};
-use outvote_application::{Application, Logic};
+use outvote_application::Application;
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::logic::{LogicName, needs_logic};
 use outvote_types::{Block, Committee, Sequence, decode, encode};
@@ -16,6 +16,8 @@ pub(crate) struct LogicState {
     pub(crate) own: LogicName,
     /// `None` if the cluster does not agree on its logic.
     pub(crate) record: Option<LogicRecord>,
+    /// E28: the declarations so far, while the cluster has yet to adopt a logic.
+    pub(crate) adoption: Option<LogicRecord>,
     /// The last block with which this process has switched the logic.
     pub(crate) switched_at: Option<Sequence>,
     /// The last block for which this process has needed the logic.
@@ -25,11 +27,14 @@ pub(crate) struct LogicState {
 impl LogicState {
     /// Reads the record from the durable state.
     pub(super) fn read(backend: &dyn Backend, application: &dyn Application) -> Result<Self, ExecutionError> {
-        let row = backend.get(layout::LOGIC)?;
-        let record = row.map(|bytes| decode(&bytes)).transpose();
+        let read = |key| -> Result<Option<LogicRecord>, ExecutionError> {
+            let record = backend.get(key)?.map(|bytes| decode(&bytes)).transpose();
+            record.map_err(|_| ExecutionError::Damaged { what: "the record of the logic" })
+        };
         Ok(Self {
             own: name_of(application),
-            record: record.map_err(|_| ExecutionError::Damaged { what: "the record of the logic" })?,
+            record: read(layout::LOGIC)?,
+            adoption: read(layout::ADOPTION)?,
             switched_at: None,
             needed_at: Sequence(0),
         })
@@ -38,17 +43,27 @@ impl LogicState {
     pub(super) fn is_missing(&self) -> bool {
         self.record.as_ref().is_some_and(|record| record.active != Some(self.own))
     }
+
+    /// E28: returns true if the program names its logic, and the cluster has yet to adopt one.
+    pub(crate) fn is_adopting(&self) -> bool {
+        self.record.is_none() && self.own != LogicName::UNNAMED
+    }
+
+    /// Returns the members' declarations, as far as the state records them.
+    pub(crate) fn declared(&self) -> Option<&LogicRecord> {
+        self.record.as_ref().or(self.adoption.as_ref())
+    }
 }
 
 pub(super) fn name_of(application: &dyn Application) -> LogicName {
-    application.logic().and_then(Logic::name).unwrap_or(LogicName::UNNAMED)
+    application.logic().name().unwrap_or(LogicName::UNNAMED)
 }
 
 impl Executor {
-    /// Returns true if the state says which logic executes the next block.
+    /// E28: returns true if the program names its logic, and the cluster has yet to adopt one.
     #[must_use]
-    pub const fn is_logic_agreed(&self) -> bool {
-        self.logic.record.is_some()
+    pub fn is_adopting_logic(&self) -> bool {
+        self.logic.is_adopting()
     }
 
     /// Returns true if the next block belongs to another logic than this program's.
@@ -63,10 +78,12 @@ impl Executor {
     }
 
     /// E23: fails unless this program may execute `block`. Returns true if the block fires timers,
-    /// which one without a request for the application does only while no logic is agreed.
+    /// which one without a request for the application does only while no logic is declared.
     pub(super) fn check_logic(&mut self, block: &Block) -> Result<bool, ExecutionError> {
         let sequence = block.header.body.sequence;
-        let Some(record) = &self.logic.record else { return Ok(true) };
+        let Some(record) = &self.logic.record else {
+            return Ok(self.logic.adoption.is_none() || needs_logic(block));
+        };
         if !self.can_execute(block) {
             let active = record.active.map_or_else(|| "none".into(), |name| name.to_string());
             let message = format!(
@@ -93,9 +110,18 @@ impl Executor {
         let before = self.logic.record.as_ref();
         let next = match before {
             Some(record) => record.after(block, committee, origin),
-            None => LogicRecord::adopted_in(block, committee, origin),
+            None if declarations_in(block, committee).any(|(_, declaration, _)| declaration.is_adoption) => {
+                self.logic.adoption.clone().unwrap_or_default().after(block, committee, origin)
+            }
+            None => LogicRecord::adopted_by_all_in(block, committee, origin),
         };
         let Some(next) = next else { return Ok(false) };
+        if before.is_none() && next.active.is_none() {
+            // E28: no quorum has declared the same name yet.
+            self.store.write(&Key::of(&[layout::ADOPTION]), Some(encode(&next).into()))?;
+            self.logic.adoption = Some(next);
+            return Ok(false);
+        }
         let is_switch = before.is_none_or(|before| before.active != next.active);
         // C26: one liar can pause and resume the cluster while another replica waits.
         let is_due = is_switch
@@ -103,6 +129,9 @@ impl Executor {
                 && !self.executed.has_checkpoint_in_second_of(&block.header.body));
         self.store.write(&Key::of(&[layout::LOGIC]), Some(encode(&next).into()))?;
         self.logic.record = Some(next);
+        if self.logic.adoption.take().is_some() {
+            self.store.write(&Key::of(&[layout::ADOPTION]), None)?;
+        }
         if is_switch {
             self.logic.switched_at = Some(block.header.body.sequence);
         }

@@ -43,8 +43,9 @@ impl Executor {
         check_identity(&mut *backend, &config)?;
         check_origin(&mut *backend, &config)?;
         let installing = read(&*backend, layout::INSTALLING, "the state transfer marker")?;
-        // E23: a program without the saved state's logic could not compute that state again.
-        let can_replay = !LogicState::read(&*backend, &*application)?.is_missing()
+        // E23, E28: a program without the saved state's logic could not compute that state again.
+        let saved = LogicState::read(&*backend, &*application)?;
+        let can_replay = !(saved.is_missing() || saved.is_adopting())
             || injected_bugs::is_on(Bug::SavepointOfOtherLogicRestored);
         let has_savepoint = roll_back_to_checkpoint(&mut *backend, installing.is_some(), can_replay)?;
         let logic = LogicState::read(&*backend, &*application)?;

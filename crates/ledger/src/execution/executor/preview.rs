@@ -22,8 +22,8 @@ impl Executor {
         self.sessions.write_back(&mut self.store);
         let (origin, sequence) = (self.config.origin, self.executed.sequence.next());
         let (application, monitor) = (&*self.application, self.monitor.as_deref());
-        // E23: the final block has no requests, so it fires no timers once a logic is agreed.
-        let fires_timers = self.logic.record.is_none();
+        // E23: the final block has no requests, so it fires no timers once a logic is declared.
+        let fires_timers = self.logic.declared().is_none();
         let previewed = self.store.preview(|store| {
             if !fires_timers {
                 return Ok(());

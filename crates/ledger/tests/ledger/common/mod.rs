@@ -3,8 +3,8 @@
 
 use outvote_ledger::state::lthash::bucket_of;
 use outvote_ledger::{
-    Answer, Application, Backend, BlockResult, Context, Executor, ExecutorConfig, MemoryBackend, StateReader,
-    StateWriter,
+    Answer, Application, Backend, BlockResult, Context, Executor, ExecutorConfig, Logic, MemoryBackend,
+    StateReader, StateWriter,
 };
 use outvote_types::{
     Batch, Blob, Block, BoundedVec, Digest, Epoch, Hashed, Header, Nonce, Operation, Parameters, PublicKey,
@@ -96,6 +96,10 @@ impl Application for Words {
             None => state.get(key.as_bytes()),
         };
         value.map_or_else(|| Answer::refused("no-such-key", "nothing there"), Answer::done)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

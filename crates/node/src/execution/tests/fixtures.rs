@@ -147,7 +147,7 @@ impl TestExecution {
             on_executed: Box::new(|_| ()),
         };
         let (execution, jobs) = channel();
-        let thread = std::thread::Builder::new().spawn(move || thread.run(&jobs).map(drop));
+        let thread = std::thread::Builder::new().spawn(move || thread.run(&jobs));
         let thread = thread.map_err(NodeError::Thread)?;
         Ok(Self { jobs: execution, thread, dispatcher_jobs: receivers.dispatcher, _listening: listening })
     }

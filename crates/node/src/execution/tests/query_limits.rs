@@ -3,8 +3,8 @@
 use crate::execution::{LookupCallback, QueryThreads};
 use crate::process::{Clock, Supervisor};
 use outvote_ledger::{
-    Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, Reading, ReadyQuery, StateReader,
-    StateWriter,
+    Answer, Application, Context, Executor, ExecutorConfig, Logic, MemoryBackend, Reading, ReadyQuery,
+    StateReader, StateWriter,
 };
 use outvote_session::CommitteeFile;
 use std::sync::Arc;
@@ -27,6 +27,10 @@ impl Application for Endless {
 
     fn clone_for_queries(&self) -> Option<Box<dyn Application>> {
         Some(Box::new(self.clone()))
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

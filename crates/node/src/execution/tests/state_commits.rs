@@ -3,7 +3,7 @@
 
 use super::archive::commit;
 use super::fixtures::{TestExecution, state_backend, state_backend_after};
-use outvote_ledger::{Answer, Application, Backend, Context, StateReader, StateWriter, Value, Writes};
+use outvote_ledger::{Answer, Application, Backend, Context, Logic, StateReader, StateWriter, Value, Writes};
 use outvote_session::CommitteeFile;
 use outvote_storage::{StateOptions, StateStore};
 use outvote_types::{
@@ -182,6 +182,10 @@ impl Application for Idle {
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         Answer::done(Vec::new())
     }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
 }
 
 /// An empty block behind this one.
@@ -243,6 +247,10 @@ impl Application for Thinker {
         self.0.send(Instant::now()).unwrap();
         std::thread::sleep(LONG);
         Answer::done(Vec::new())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
     }
 }
 

@@ -33,7 +33,7 @@ fn ends_epoch(lineage: &CommitteeChain, id: Digest) -> bool {
 }
 
 impl Capture {
-    pub(super) fn start(&self) -> Sequence {
+    fn start(&self) -> Sequence {
         match &self.base {
             BackupBase::Genesis => Sequence(0),
             BackupBase::Stable(state, _) | BackupBase::Own(state) => state.sequence(),

@@ -140,7 +140,6 @@ fn fill(
     files::create_dir(target.root())?;
     files::create_dir(&blob_dir)?;
     let end = capture.end(&*home.lineage()?)?;
-    let outcomes = super::outcomes::write(home.root(), target.root(), capture.start())?;
     capture.write_blocks(target.root(), &end, if source.discards_blocks { UNPACED } else { pace })?;
     // The committees are copied after the capture, so they cover all of its blocks.
     let except = source.options.without_client_keys.then_some(ReplicaFile::ClientFolder);
@@ -149,7 +148,6 @@ fn fill(
     if end.0 < target.lineage()?.base().sequence {
         return Err(BackupError::not_ready("the replica has not caught up with the last membership change"));
     }
-    names.extend(outcomes);
     names.extend([BLOCKS, blobs::LIST].map(PathBuf::from));
     names.extend(capture.write_state(&target, pace)?.then(|| STATE.into()));
     // The database cannot reclaim space while the captured state exists.

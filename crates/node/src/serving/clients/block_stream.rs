@@ -102,7 +102,7 @@ impl Lookups {
             return Ok(());
         }
         let Some(block) = self.shown_block(follower.next)? else {
-            let oldest = self.oldest_shown();
+            let oldest = self.archive.oldest();
             if follower.next < oldest {
                 self.followers.stop(id);
                 self.send(id, ToClient::StreamGone { oldest });

@@ -3,9 +3,34 @@
 use super::ConnectionId;
 use super::lookups::Lookups;
 use crate::process::NodeError;
-use crate::serving::ResultRoots;
 use crate::serving::confirmation_report::{ConfirmationReport, Topic};
-use outvote_types::{Blob, ToClient};
+use outvote_ledger::Archive;
+use outvote_types::{Blob, Sequence, ToClient};
+use std::collections::BTreeMap;
+
+/// One list of roots ends after this many blocks, or once its blocks have this many bytes.
+const BLOCKS_MAX: usize = 1024;
+const BYTES_MAX: usize = 4 << 20;
+
+/// Reads the first result roots (E7) of `first..=last`. Block `last` must have been executed.
+fn result_roots(
+    archive: &Archive,
+    first: Sequence,
+    last: Sequence,
+) -> Result<BTreeMap<u64, String>, NodeError> {
+    let mut roots = BTreeMap::new();
+    let mut bytes = 0;
+    for at in (first.0..=last.0).take(BLOCKS_MAX) {
+        if let Some(block) = archive.block(Sequence(at))? {
+            roots.insert(at, block.result_root.to_hex());
+            bytes += block.bytes();
+        }
+        if bytes >= BYTES_MAX {
+            break;
+        }
+    }
+    Ok(roots)
+}
 
 impl Lookups {
     pub(super) fn send_confirmation(
@@ -19,12 +44,12 @@ impl Lookups {
         let members = &state.identity().committee.committee.members;
         let is_member = members.iter().any(|member| state.proven_keys.has(id, &member.consensus_key));
         let report = match topic {
-            // C4, E21: a replica confirms only what it would also tell a client.
+            // C4: a replica confirms only what it would also tell a client.
             _ if !is_member || !state.policy.may_reply() => ConfirmationReport::default(),
             Topic::Results(first) => {
-                let oldest = self.oldest_shown();
+                let oldest = self.archive.oldest();
                 let executed = *state.status.executed().borrow();
-                let digests = ResultRoots::read(&self.archive, first.max(oldest), executed)?.roots;
+                let digests = result_roots(&self.archive, first.max(oldest), executed)?;
                 ConfirmationReport { oldest: oldest.0, digests }
             }
             Topic::States => {

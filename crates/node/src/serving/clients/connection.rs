@@ -12,14 +12,13 @@ use super::{ConnectionId, DispatcherJob, DispatcherSender};
 use crate::execution::ExecutionJob;
 use crate::process::{BehaviourCallback, DemoBehaviour, Workers};
 use crate::serving::attestation::{Subject, attest};
-use crate::serving::execution_report::ExecutionReport;
 use crate::serving::{BlobService, MembershipService, Orderer, Services, ServingState, status_statement};
 use outvote_crypto::{RequestChecker, Scheme};
 use outvote_ledger::Archive;
 use outvote_replica::ReplySigner;
 use outvote_session::SignedStatement;
 use outvote_transport::{ClientConnection, FrameReader, FrameWriter};
-use outvote_types::{Blob, Challenge, Domain, PublicKey, Quorum, Sequence, ToClient, ToReplica, decode};
+use outvote_types::{Blob, Challenge, Domain, PublicKey, ToClient, ToReplica, decode};
 use outvote_util::bounds::TokenBucket;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::Sender;
@@ -311,9 +310,6 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
             if let Some(subject) = Subject::in_report_name(&what) {
                 return send_attestation(id, query, subject, turn, context);
             }
-            if let Some(first) = ExecutionReport::requested_in(&what) {
-                return report_execution(id, query, first, turn, context);
-            }
             LookupRequest::Inspect { query, what: what.into_inner() }
         }
         ToReplica::Session(key) => return session(id, key, turn, context),
@@ -363,29 +359,6 @@ fn send_attestation(
             .send(DispatcherJob::Send { id, message: Box::new(ToClient::Report { id: query, json }) });
         drop(turn);
     });
-}
-
-/// E21: only a member that is trusted not to lie may make the execution thread hash its state.
-fn report_execution(
-    id: ConnectionId,
-    query: u64,
-    first: Sequence,
-    turn: OwnedSemaphorePermit,
-    context: &ConnectionContext,
-) {
-    let (lookups, committee) = (context.ports.lookups.clone(), &context.state.identity().committee.committee);
-    let report = move |state| {
-        let ask = LookupRequest::Execution { query, first, state };
-        let _ = lookups.send(LookupJob::Ask { id, ask, turn: Box::new(turn) });
-    };
-    let is_member = committee.keys().any(|key| context.state.proven_keys.has(id, &key));
-    if !is_member || !committee.quorum().is_ok_and(Quorum::one_answer_suffices) {
-        return report(None);
-    }
-    let _ = context.ports.execution.send(ExecutionJob::With(Box::new(move |ledger| {
-        report(ledger.state_digest());
-        Ok(())
-    })));
 }
 
 fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context: &ConnectionContext) {

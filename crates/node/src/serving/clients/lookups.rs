@@ -14,13 +14,12 @@ use super::throttle::Throttle;
 use super::{Common, ConnectionId, DispatcherJob, DispatcherSender};
 use crate::process::{DemoBehaviour, NodeError, lower_priority};
 use crate::serving::confirmation_report::Topic;
-use crate::serving::execution_report::{ExecutionReport, ResultRoots};
 use crate::serving::{ServingState, reply_on};
 use outvote_crypto::Scheme;
 use outvote_ledger::{Archive, ArchivedBlock};
 use outvote_replica::ReplySigner;
 use outvote_types::client::NO_BLOCK_STREAM;
-use outvote_types::{Blob, Digest, Nonce, PublicKey, Reply, Sequence, Signed, ToClient};
+use outvote_types::{Blob, Nonce, PublicKey, Reply, Sequence, Signed, ToClient};
 use outvote_util::bounds::FairQueue;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -74,8 +73,6 @@ pub(crate) enum LookupRequest {
     More { upto: Sequence },
     /// Send a report.
     Inspect { query: u64, what: Vec<u8> },
-    /// E21: send the execution report. Without a `state`, it has no results either.
-    Execution { query: u64, first: Sequence, state: Option<(Sequence, Digest)> },
 }
 
 /// Queued work for one connection, other than outcome lookups.
@@ -225,25 +222,13 @@ impl Lookups {
                 Some(topic) => self.send_confirmation(id, query, topic)?,
                 None => self.inspect(id, query, &what),
             },
-            LookupRequest::Execution { query, first, state } => {
-                let json = serde_json::to_vec(&self.execution_report(first, state)?);
-                self.send(
-                    id,
-                    ToClient::Report { id: query, json: json.ok().and_then(Blob::new).unwrap_or_default() },
-                );
-            }
         }
         Ok(())
     }
 
     /// Returns a block unless clients must not see its results.
     pub(super) fn shown_block(&self, sequence: Sequence) -> Result<Option<Arc<ArchivedBlock>>, NodeError> {
-        Ok(self.archive.block(sequence)?.filter(|_| self.state.policy.may_reply_on(sequence)))
-    }
-
-    /// Returns the oldest block that clients can get here.
-    pub(super) fn oldest_shown(&self) -> Sequence {
-        self.archive.oldest().max(self.state.policy.missed_upgrade.first_shown())
+        Ok(self.archive.block(sequence)?.filter(|_| self.state.policy.may_reply()))
     }
 
     /// Queues a message for a client, and disconnects the client if it does not read its messages.
@@ -357,28 +342,9 @@ impl Lookups {
         });
     }
 
-    fn execution_report(
-        &self,
-        first: Sequence,
-        state: Option<(Sequence, Digest)>,
-    ) -> Result<ExecutionReport, NodeError> {
-        let check = &self.state.policy.missed_upgrade;
-        let executed = check.started_after().max(*self.state.status.executed().borrow());
-        let mut report = ExecutionReport {
-            executed: Some(executed.0),
-            is_serving: self.state.policy.may_reply(),
-            ..ExecutionReport::default()
-        };
-        if let Some((at, digest)) = state {
-            report.state = Some((at.0, digest.to_hex()));
-            report.results = ResultRoots::read(&self.archive, first.max(check.first_shown()), at)?;
-        }
-        Ok(report)
-    }
-
     fn inspect(&mut self, id: ConnectionId, query: u64, what: &[u8]) {
         let mut full = self.state.full_status();
-        full.oldest_block = Some(self.oldest_shown().0);
+        full.oldest_block = Some(self.archive.oldest().0);
         let json = match what {
             b"directory" => crate::serving::directory_report(&self.state),
             b"status" => serde_json::to_vec(&full),

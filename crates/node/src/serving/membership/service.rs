@@ -127,8 +127,7 @@ impl MembershipService {
     /// H18: serves a copy request.
     async fn copy(&self, query: CopyRequest) -> Result<CopyResponse, Forged> {
         let permission = self.state.changes.known().copy_permission(&query, self.link_key);
-        // E21: a suspected replica may need the requester to join, and to confirm its state.
-        let Some(check) = permission.filter(|_| !self.state.policy.is_known_to_differ()) else {
+        let Some(check) = permission.filter(|_| !self.state.policy.is_diverged()) else {
             return Ok(CopyResponse::Refused);
         };
         let CopyRequest { requester, fetch, .. } = query;

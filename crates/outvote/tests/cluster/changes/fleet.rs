@@ -2,6 +2,7 @@
 #![allow(clippy::print_stdout, reason = "a test that fails says how all stand")]
 
 use crate::support::{PATIENCE, until};
+use outvote::application::Logic;
 use outvote::client::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::membership::{Learner, MembershipChangeRequest};
@@ -35,6 +36,14 @@ impl Application for Journal {
 
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
         Answer::done(state.get(query).map(|line| line.to_vec()).unwrap_or_default())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

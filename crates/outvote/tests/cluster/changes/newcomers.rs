@@ -1,6 +1,7 @@
 //! A new machine joins only when it can really serve, and the reports say why it cannot.
 
 use super::fleet::{Fleet, Journal};
+use outvote::application::Logic;
 use outvote::committee::{Member, ReplicaId};
 use outvote::membership::{ChangeRejection, Learner, MembershipChangeRequest, Operator};
 use outvote::{
@@ -178,6 +179,14 @@ impl Application for Stalled {
 
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
         Journal.query(query, state)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

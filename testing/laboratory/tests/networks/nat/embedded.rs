@@ -3,6 +3,7 @@
 use super::friends::{NAMES, timed};
 use super::internet::{INTERNET, Internet, Nat};
 use super::roles::Role;
+use outvote::application::Logic;
 use outvote::committee::{Member, MemberEntry, Parameters};
 use outvote::replica::{Node, NodeDir, OverlayConfig, Settings};
 use outvote::transport::key_address;
@@ -34,6 +35,14 @@ impl Application for Counter {
 
     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
         Answer::done(Vec::new())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn is_private(&self) -> bool {
+        false
     }
 }
 

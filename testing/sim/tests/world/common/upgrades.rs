@@ -160,3 +160,16 @@ pub fn after_a_power_cut() -> World {
     }
     world
 }
+
+/// A cluster without a named logic restarts with two different programs, on two replicas each.
+pub fn two_programs_start_a_cluster_without_a_name() -> Option<String> {
+    let mut world = founded(Plan { first_edition: None, ..plan(4) });
+    world.run_for(SECOND);
+    world.stop_cleanly(&[id(0), id(1), id(2), id(3)]);
+    world.install(&[id(0), id(1)], OLD);
+    world.install(&[id(2), id(3)], NEW);
+    world.add_requests(0, 3);
+    world.run_for(5 * SECOND);
+    world.install(&[id(0), id(1)], NEW);
+    ends_upgraded(world)
+}
