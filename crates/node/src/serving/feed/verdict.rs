@@ -8,7 +8,8 @@ pub(super) enum Verdict {
     Confirmed,
     /// Further responses are needed.
     Open,
-    /// A quorum has responded, but too few of them store the block. The rest may never respond.
+    /// A quorum has responded, but too few of them store the block, and an honest one lacks it. The
+    /// rest may never respond.
     Doubtful,
     /// Too many members contradict this replica, or too few store the block.
     Unconfirmable,
@@ -35,10 +36,13 @@ impl Verdict {
             Self::Unconfirmable
         } else if same + gone < quorum.quorum() {
             Self::Open
-        } else if same < witnesses {
+        } else if same >= witnesses {
+            Self::Confirmed
+        } else if gone > quorum.f() {
             Self::Doubtful
         } else {
-            Self::Confirmed
+            // R18: those that lack the block may all be lying, while an honest peer is only slow.
+            Self::Open
         }
     }
 }
@@ -68,13 +72,28 @@ mod tests {
     #[test]
     fn members_that_lack_a_block_abstain_but_do_not_confirm_it() {
         let byzantine = |peers| verdict(Mode::Byzantine, peers);
-        assert_eq!(byzantine(&[Same, Gone, Unknown]), Verdict::Doubtful);
+        assert_eq!(byzantine(&[Same, Gone, Gone, Same, Unknown]), Verdict::Doubtful);
         assert_eq!(byzantine(&[Same, Gone, Different]), Verdict::Unconfirmable);
         assert_eq!(byzantine(&[Same, Gone, Same]), Verdict::Confirmed);
         assert_eq!(byzantine(&[Gone, Gone, Unknown]), Verdict::Unconfirmable);
         assert_eq!(byzantine(&[Gone, Gone, Gone]), Verdict::Unconfirmable);
         let seven = [Same, Gone, Gone, Gone, Gone, Gone];
         assert_eq!(verdict(Mode::Byzantine, &seven), Verdict::Unconfirmable);
+    }
+
+    // R18
+    #[test]
+    fn liars_and_slow_peers_cannot_cause_a_gap() {
+        for n in 4..=13 {
+            let f = Quorum::of(Mode::Byzantine, n).unwrap().f();
+            for lie in [Gone, Different] {
+                for same in 0..n - f {
+                    let peers = [vec![lie; f], vec![Same; same], vec![Unknown; n - 1 - f - same]].concat();
+                    let found = verdict(Mode::Byzantine, &peers);
+                    assert!(matches!(found, Verdict::Open | Verdict::Confirmed), "{peers:?}: {found:?}");
+                }
+            }
+        }
     }
 
     // R18
