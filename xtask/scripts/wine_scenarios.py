@@ -5,6 +5,7 @@ Usage: wine_scenarios.py WINDOWS_PROGRAMS_DIRECTORY LINUX_PROGRAM [SCENARIO...]
 `cargo xtask platforms` runs this in a network that has only a loopback interface, so all ports are free.
 """
 
+import getpass
 import json
 import os
 import re
@@ -193,7 +194,10 @@ def service() -> None:
 
 
 def passes(scenario: Callable[[], None]) -> bool:
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory, chdir(directory), CLEANUP:
+    # The Windows program refuses keys outside the user's profile.
+    profile = Path(os.environ["WINEPREFIX"], "drive_c/users", getpass.getuser())
+    scratch = tempfile.TemporaryDirectory(dir=profile, ignore_cleanup_errors=True)
+    with scratch as directory, chdir(directory), CLEANUP:
         try:
             scenario()
         except Exception:

@@ -108,6 +108,9 @@ pub fn read_secret(path: &Path) -> Result<Option<String>, Error> {
     if let Some(mode) = os::mode(&metadata).filter(|mode| mode & 0o077 != 0) {
         return Err(Error::SecretExposed { path: path.into(), mode });
     }
+    if os::is_outside_profile(path) {
+        return Err(Error::KeyFile(outvote_crypto::KeyFileError::OutsideProfile { path: path.into() }));
+    }
     text_file::read_open(file, SECRETS_BYTES_MAX).map(Some).map_err(|error| match error {
         TextFileError::System(error) => read_error(path, error),
         defect => {

@@ -34,6 +34,15 @@ pub enum KeyFileError {
         /// The file's permission bits.
         mode: u32,
     },
+    /// On Windows, the file is outside the user's profile, whose access list protects keys.
+    #[error(
+        "{path} is outside your profile, so other users may be able to read this secret key: use a \
+         directory within %USERPROFILE%, and move an existing one there"
+    )]
+    OutsideProfile {
+        /// The path of the key file.
+        path: PathBuf,
+    },
     /// The file belongs to another user.
     #[error(
         "{path} belongs to user {owner}, but this process runs as user {us}: run the command as the \

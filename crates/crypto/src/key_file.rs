@@ -45,13 +45,21 @@ impl KeyRole {
     }
 }
 
+fn check_profile(path: &Path) -> Result<(), KeyFileError> {
+    if os::is_outside_profile(path) {
+        Err(KeyFileError::OutsideProfile { path: path.into() })
+    } else {
+        Ok(())
+    }
+}
+
 /// Reads and writes key files.
 #[derive(Clone, Copy, Debug)]
 pub struct KeyFile;
 
 impl KeyFile {
     /// Loads a key. Rejects a file that other users can access or that belongs to another user.
-    /// On Windows, neither is checked, so keep the file within the user's profile.
+    /// On Windows, rejects a file outside the user's profile instead.
     ///
     /// # Errors
     /// See [`KeyFileError`]. Each error message includes the path and suggests a fix.
@@ -102,6 +110,7 @@ impl KeyFile {
         if let Some(mode) = os::mode(&metadata).filter(|mode| mode & 0o077 != 0) {
             return Err(KeyFileError::TooOpen { path: path.into(), mode });
         }
+        check_profile(path)?;
         // Allocate the full size up front, because a reallocation would leave an unwiped copy of
         // the secret in memory.
         let mut text = Zeroizing::new(Vec::with_capacity(MAX_KEY_FILE_BYTES as usize + 1));
@@ -116,8 +125,10 @@ impl KeyFile {
     /// Writes a key to a new file with mode 0600, then fsyncs the file and its directory.
     ///
     /// # Errors
-    /// Fails if the file already exists or an I/O error occurs.
+    /// Fails if the file already exists, if it is outside the user's profile on Windows, or if an
+    /// I/O error occurs.
     pub fn save(path: &Path, role: KeyRole, pair: &KeyPair) -> Result<(), KeyFileError> {
+        check_profile(path)?;
         let io = |doing| move |source| KeyFileError::Io { path: path.into(), doing, source };
         let mut file = OpenOptions::new().write(true).create_new(true).unix_mode(0o600).open(path).map_err(
             |source| match source.kind() {

@@ -6,7 +6,6 @@ use crate::common::files;
 use crate::common::home_dir::HomeDir;
 use crate::common::output::{Output, note};
 use crate::common::time_format::{format_duration, now_us};
-use crate::file_system::privacy_warning;
 use crate::hooks::Hooks;
 use clap::{Args, Subcommand};
 use outvote::NodeDir;
@@ -104,9 +103,6 @@ impl Backup {
         }
         if self.without_client_keys && configured.is_some() && !is_left_out {
             note("warning: daily backups still include the users' keys. Set backup.without_client_keys too.");
-        }
-        if let Some((found, fix)) = privacy_warning(&dir).filter(|_| !options.allow_readable) {
-            note(&format!("warning: {found}: {fix}."));
         }
         if output == Output::Text && backup::shares_disk(&home, &dir) {
             note("warning: this backup is on the replica's own disk. Copy it to another one.");

@@ -1,7 +1,5 @@
-//! Detects file systems that are unsuitable for replica data, because they are volatile or remote,
-//! and directories that are unsuitable for keys.
+//! Detects file systems that are unsuitable for replica data, because they are volatile or remote.
 
-use outvote_crypto::shell::shell_word;
 use outvote_directory::ReplicaFile;
 use std::path::{Path, PathBuf};
 
@@ -29,15 +27,4 @@ const UNSUITABLE: [(u32, &str); 8] = [
 pub fn unsuitable_file_system(dir: &Path) -> Option<&'static str> {
     let kind = outvote_util::os::file_system_type(dir)?;
     UNSUITABLE.iter().find(|(number, _)| *number == kind).map(|(_, name)| *name)
-}
-
-/// On Windows, returns a warning and its remedy if other users can probably read the keys in `dir`.
-pub(crate) fn privacy_warning(dir: &Path) -> Option<(String, String)> {
-    outvote_util::os::is_outside_profile(dir).then(|| {
-        let found =
-            format!("{} is outside your profile, so other users may be able to read its keys", dir.display());
-        let command =
-            format!("icacls {} /inheritance:r /grant:r \"${{env:USERNAME}}:(OI)(CI)F\"", shell_word(dir));
-        (found, format!("move it into your profile, or restrict it once with `{command}`"))
-    })
 }

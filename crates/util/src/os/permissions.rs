@@ -78,11 +78,44 @@ pub fn is_root() -> bool {
     user_id() == Some(0)
 }
 
-/// Returns true on Windows if `path` exists outside the user's profile, where other users can
-/// usually read it.
+/// Returns true on Windows if `path` is outside the user's profile, where other users can usually
+/// read it. The path need not exist yet.
 #[must_use]
 pub fn is_outside_profile(path: &Path) -> bool {
-    let profile = || fs::canonicalize(std::env::home_dir()?).ok();
-    cfg!(windows)
-        && fs::canonicalize(path).is_ok_and(|path| profile().is_none_or(|own| !path.starts_with(own)))
+    cfg!(windows) && is_outside(path, std::env::home_dir().as_deref())
+}
+
+/// Returns true unless `path` leads into `profile`. Links are followed, and a path that does not
+/// exist is judged by its nearest ancestor that does.
+fn is_outside(path: &Path, profile: Option<&Path>) -> bool {
+    let is_inside = || {
+        let profile = fs::canonicalize(profile?).ok()?;
+        let path = std::path::absolute(path).ok()?;
+        let existing = path.ancestors().find_map(|ancestor| fs::canonicalize(ancestor).ok())?;
+        Some(existing.starts_with(profile))
+    };
+    is_inside() != Some(true)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_path_that_leads_into_a_known_profile_is_inside() {
+        let users = tempfile::tempdir().unwrap();
+        let [ada, adam] = ["ada", "adam"].map(|name| users.path().join(name));
+        for profile in [&ada, &adam] {
+            fs::create_dir(profile).unwrap();
+        }
+        assert!(!is_outside(&ada.join("new/keys/link.key"), Some(&ada)));
+        assert!(is_outside(&adam.join("link.key"), Some(&ada)));
+        assert!(is_outside(&ada.join("../adam/link.key"), Some(&ada)));
+        assert!(is_outside(&ada, None) && is_outside(&ada, Some(&users.path().join("missing"))));
+        #[cfg(unix)]
+        {
+            std::os::unix::fs::symlink(&adam, ada.join("link")).unwrap();
+            assert!(is_outside(&ada.join("link/link.key"), Some(&ada)));
+        }
+    }
 }

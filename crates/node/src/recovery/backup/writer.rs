@@ -213,11 +213,13 @@ fn claim(home: &NodeDir, dir: &Path, options: Options) -> Result<Lock, BackupErr
     }
     // The result is checked instead of the call, because FAT ignores it without an error.
     let _ = os::set_mode(dir, 0o700);
-    if os::mode(&fs::metadata(dir).map_err(cannot("read", dir))?).is_some_and(|mode| mode & 0o077 != 0)
-        && !options.allow_readable
-    {
+    let mode = os::mode(&fs::metadata(dir).map_err(cannot("read", dir))?);
+    let is_readable = mode.is_some_and(|mode| mode & 0o077 != 0) || os::is_outside_profile(dir);
+    if is_readable && !options.allow_readable {
+        let cause =
+            if cfg!(windows) { "it is outside your profile" } else { "of its owner or its file system" };
         let message = format!(
-            "{} cannot keep secret keys private, because of its owner or its file system. Choose another \
+            "{} cannot keep secret keys private, because {cause}. Choose another \
              directory. If you trust everybody who can read it, pass --allow-readable or set backup.allow_readable",
             dir.display()
         );

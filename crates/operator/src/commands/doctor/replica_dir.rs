@@ -5,7 +5,7 @@ use super::services::lack_of_space;
 use crate::advice::{self, member_in, start_hint};
 use crate::commands::config;
 use crate::common::cluster_status::ClusterStatus;
-use crate::file_system::{data_dir, privacy_warning, unsuitable_file_system};
+use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::Hooks;
 use crate::membership::{is_offline, retirement_advice};
 use outvote::committee::{LatestCommittee, Member};
@@ -74,7 +74,7 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
         }
     }
     if let [consensus, link] = public[..] {
-        findings.push(key_privacy(format!("{name}: keys"), &home));
+        findings.push(key_privacy(format!("{name}: keys")));
         findings.push(membership(&name, &home, Member { consensus_key: consensus, link_key: link }, survey));
     }
     match config::check_file(&home.config()) {
@@ -101,15 +101,12 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
     }
 }
 
-/// Reports who can read the keys. Loading them has checked that, except on Windows.
-fn key_privacy(subject: String, home: &NodeDir) -> Finding {
-    match privacy_warning(home.root()) {
-        Some((found, fix)) => Finding::note(subject, found, fix),
-        None if cfg!(windows) => Finding::pass(
-            subject,
-            "both key files exist in your profile. Their access lists were not checked",
-        ),
-        None => Finding::pass(subject, "both key files exist, and only their owner can read them"),
+/// Reports who can read the keys. Loading them has checked that.
+fn key_privacy(subject: String) -> Finding {
+    if cfg!(windows) {
+        Finding::pass(subject, "both key files exist in your profile. Their access lists were not checked")
+    } else {
+        Finding::pass(subject, "both key files exist, and only their owner can read them")
     }
 }
 
