@@ -113,12 +113,7 @@ impl Demo {
             // it.
             let dir_lock = home_dir.lock()?;
             home_dir.confirm();
-            if let Some(file) = home_dir.saved() {
-                note(&format!(
-                    "warning: this cluster's state was saved in {file}. If a new cluster has started \
-                     from that snapshot, it will not receive anything that is written here"
-                ));
-            }
+            home_dir.confirm_restart()?;
             (None, Some(dir_lock))
         } else {
             let from = self.from.as_deref().map(SnapshotSource::open).transpose()?;

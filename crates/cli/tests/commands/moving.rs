@@ -147,15 +147,20 @@ fn invalid_snapshot_signatures_are_reported_and_a_quorum_of_valid_ones_suffices(
 
 #[test]
 #[ignore = "slow"]
-fn a_snapshot_saved_by_a_script_warns_once_and_does_not_prevent_a_start() {
+fn after_a_snapshot_a_replica_starts_only_once_it_was_forced() {
     let stage = Stage::new(PROGRAM);
     stopped_chat(&stage);
     let homes = PEOPLE.iter().flat_map(|name| ["--home", name]);
     done(&stage, &["snapshot", "save", "-o", "copy.snapshot"].into_iter().chain(homes).collect::<Vec<_>>());
-    for is_warned in [true, false] {
-        let replica = Running::start(&stage, "ada");
+    for name in PEOPLE {
+        let refused = stage.start_and_fail(name);
+        assert!(refused.code == 2 && refused.err.contains("--force"), "{refused:?}");
+    }
+    for force in [&["--force"][..], &[]] {
+        let arguments = [&["start", "--with-parent", "--home", "ada"], force].concat();
+        let replica = Running::of(stage.command(&arguments), &stage, "ada");
         replica.says(&["serves"]);
-        assert_eq!(replica.said().contains("conflicting history"), is_warned);
+        assert_eq!(replica.said().contains("conflicting history"), !force.is_empty());
         replica.stop();
     }
 }

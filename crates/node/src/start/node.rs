@@ -17,6 +17,7 @@ use crate::serving::{
     ServingState, drive_membership,
 };
 use outvote_crypto::{Ed25519, Scheme};
+use outvote_directory::ReplicaFile;
 use outvote_directory::start::Intent;
 use outvote_ledger::Application;
 use outvote_transport::{Connector, LinkKey, Port, Transport};
@@ -46,6 +47,8 @@ pub struct Node {
     /// Whether the configured ports are opened even if the transport does not need them.
     opens_ports: bool,
     site: Option<PublicSite>,
+    /// Whether the replica starts although its state was saved in a snapshot.
+    ignores_snapshot: bool,
     web_address: Option<String>,
 }
 
@@ -73,6 +76,7 @@ impl Node {
             connector: Connector::default(),
             opens_ports: false,
             site: None,
+            ignores_snapshot: false,
             web_address: None,
         }
     }
@@ -159,6 +163,15 @@ impl Node {
         self
     }
 
+    /// Starts the replica even if its state was saved in a snapshot. The caller must have asked the
+    /// operator.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn despite_snapshot(mut self) -> Self {
+        self.ignores_snapshot = true;
+        self
+    }
+
     /// Returns the replica directory.
     #[must_use]
     pub const fn home(&self) -> &NodeDir {
@@ -195,6 +208,9 @@ impl Node {
     }
 
     async fn begin(self) -> Result<RunningNode, NodeError> {
+        if !self.ignores_snapshot {
+            refuse_after_snapshot(&self.home)?;
+        }
         let Self { home, settings, application, rules, routes, listeners, site, .. } = self;
         check_settings(&settings)?;
         let (roster, keys, identity) = load_identity(&home)?;
@@ -321,4 +337,15 @@ fn check_settings(settings: &Settings) -> Result<(), NodeError> {
 /// remaining cores are left for the other threads.
 fn verify_threads() -> usize {
     thread::available_parallelism().map_or(1, |cores| (cores.get() / 2).clamp(1, 8))
+}
+
+/// Fails if another cluster may have continued from this replica's state, because that cluster would
+/// lack whatever this one confirms.
+fn refuse_after_snapshot(home: &NodeDir) -> Result<(), NodeError> {
+    let markers =
+        [ReplicaFile::SignedForSnapshot, ReplicaFile::SavedInSnapshot].map(|file| home.root().join(file));
+    let Some(path) = markers.into_iter().find(|path| path.exists()) else { return Ok(()) };
+    let message = "this replica's state was saved in a snapshot, so restarting it could create a second, \
+        conflicting history. Start the new cluster instead. If no new cluster uses the snapshot, delete this file";
+    Err(NodeError::Config { path, line: 0, message: message.into() })
 }

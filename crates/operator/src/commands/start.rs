@@ -5,7 +5,7 @@ use crate::common::address::public_demo_warning;
 use crate::common::failure::Failure;
 use crate::common::home_dir::{HomeDir, is_set};
 use crate::common::output::{Output, line, note};
-use crate::file_system::{data_dir, privacy_warning, unsuitable_file_system};
+use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::{Hooks, Invitation};
 use crate::https::{self, HttpsOptions};
 use crate::log_filter;
@@ -96,9 +96,6 @@ pub(super) fn run_replica(
              directory to a local disk"
         );
     }
-    if let Some((found, fix)) = privacy_warning(home) {
-        tracing::warn!("{found}: {fix}");
-    }
     let has_https = settings.https.as_ref().is_some_and(|https| !https.behind_proxy);
     let https_files = if has_https { HTTPS_OPEN_FILES } else { 0 };
     raise_open_files(BASE_OPEN_FILES + https_files + settings.limits.client_connections as u64);
@@ -129,6 +126,8 @@ async fn serve(
         Some(transport) if !node.has_custom_transport() => node.transport(transport).open_ports(),
         _ => node.open_ports(),
     };
+    // Every caller has passed `SnapshotMarker::confirm`.
+    let node = node.despite_snapshot();
     let mut running = https::attach(node, home, settings, &mut endpoint)?.start().await?;
     SnapshotMarker::clear(home.root());
     // Install the signal handlers before announcing the start, so that a signal sent in

@@ -5,6 +5,7 @@ use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
 use crate::common::files::{self, CONFIG_BYTES_MAX};
 use crate::common::home_dir::{committee_text, lineage_at};
+use crate::snapshot_marker::SnapshotMarker;
 use crate::snapshot_source::SnapshotSource;
 use outvote::committee::Member;
 use outvote::replica::{InitialState, NodeKeys};
@@ -30,7 +31,7 @@ use std::time::{Duration, Instant};
 pub(crate) const PEER_PORT_OFFSET: u16 = 100;
 /// The machine names that earlier releases gave to a demo's replicas. The web app shows numbers.
 const FORMER_DEMO_NAMES: [&str; 4] = ["Mira", "Tove", "Jonas", "Sam"];
-/// The file that records the path of the latest snapshot.
+/// A file that a stored directory may have if its state was saved in a snapshot.
 const SAVED_FILE: &str = "saved-in";
 /// The maximum number of replicas in a cluster directory. With more, HTTP and peer ports would
 /// overlap.
@@ -249,16 +250,17 @@ impl ClusterDir {
         DemoReset::remove(&self.root).unwrap_or(false)
     }
 
-    /// Records the path of the snapshot in which this cluster was saved.
-    pub fn record_snapshot(&self, file: &Path) {
-        let file = std::path::absolute(file).unwrap_or_else(|_| file.into());
-        // Errors are ignored: the record is only a hint, and the snapshot is complete without it.
-        let _ = fs::write(self.root.join(SAVED_FILE), file.to_string_lossy().as_bytes());
-    }
-
-    /// Returns the path of the latest snapshot, if one was saved.
-    pub fn saved(&self) -> Option<String> {
-        files::read(&self.root.join(SAVED_FILE), CONFIG_BYTES_MAX).ok()
+    /// Asks before a cluster runs again whose state was saved in a snapshot.
+    ///
+    /// # Errors
+    /// Fails unless the operator agrees in a terminal.
+    pub fn confirm_restart(&self) -> Result<(), Failure> {
+        let homes = self.homes();
+        if let Some(marked) = homes.iter().find(|home| SnapshotMarker::is_in(home)) {
+            SnapshotMarker::confirm(marked, false)?;
+        }
+        homes.iter().for_each(|home| SnapshotMarker::clear(home));
+        Ok(())
     }
 
     /// Marks the directory as a complete cluster, clearing any marker left by a process that was

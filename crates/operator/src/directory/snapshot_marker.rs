@@ -10,8 +10,7 @@ use std::path::Path;
 /// How a replica's state got into a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SnapshotMarker {
-    /// The state was saved, possibly just as a backup. Scripts that stop, save and restart keep
-    /// working.
+    /// The operator saved the state.
     Saved,
     /// The operator signed the state for a move to a new cluster.
     Signed,
@@ -45,12 +44,19 @@ impl SnapshotMarker {
                  that is written from now on. Ask the operator who requested the snapshot to delete it",
             );
         }
-        if !is_forced && !confirm("Start this replica anyway?").unwrap_or(mark == Self::Saved) {
-            return Err(Failure::usage(
-                "the replica was not started. Start the new cluster's replica instead, or add --force",
-            ));
+        if !is_forced && !confirm("Start this replica anyway?").unwrap_or(false) {
+            return Err(Failure::usage(format!(
+                "the replica was not started. Start the new cluster's replica instead. If no new cluster \
+                 uses the snapshot, add --force to `start` or `restore`, or delete {}",
+                home.join(mark.file()).display()
+            )));
         }
         Ok(())
+    }
+
+    /// Returns true if the directory has a marker.
+    pub(crate) fn is_in(home: &Path) -> bool {
+        [Self::Signed, Self::Saved].iter().any(|marker| home.join(marker.file()).exists())
     }
 
     /// Removes the markers. Call this only once the start cannot be refused any more.

@@ -7,7 +7,6 @@ use crate::common::failure::Failure;
 use crate::common::files::{self, cannot, replace_public};
 use crate::common::output::Output;
 use crate::hooks::Hooks;
-use crate::snapshot_marker::SnapshotMarker;
 use crate::web::Web;
 use clap::Args;
 use outvote::NodeDir;
@@ -72,8 +71,7 @@ impl Dev {
         if addresses != cluster.listen_addresses(None)? {
             cluster.move_to(&addresses)?;
         }
-        cluster.homes().iter().try_for_each(|home| SnapshotMarker::confirm(home, false))?;
-        cluster.homes().iter().for_each(|home| SnapshotMarker::clear(home));
+        cluster.confirm_restart()?;
         if let Some(directory) = self.modules.as_ref().or(self.static_files.as_ref()) {
             write_modules(hooks, &cluster, directory, self.dates, output)?;
         }

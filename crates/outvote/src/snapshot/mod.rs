@@ -17,7 +17,9 @@ use outvote_client::{CommitteeFile, MemberEntry};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole, Verifier, sign_body, snapshot_head_error};
 use outvote_ledger::{Application, SnapshotReader};
 use outvote_node::ReplicaFile;
-use outvote_node::{NodeDir, SeedError, StoppedReplica, before_seeding, seed_directories};
+use outvote_node::{
+    NodeDir, NodeError, SeedError, StoppedReplica, atomic_file, before_seeding, seed_directories,
+};
 use outvote_session::handovers::{followed_by, with_handovers};
 use outvote_types::{
     Committee, HandoverRecord, MigrationCertificate, Mode, Parameters, Sequence, SnapshotHead, WallTime,
@@ -71,6 +73,9 @@ impl Snapshot {
     /// quorum of a cluster's members. `make` creates the application and is called once per
     /// replica. The network is not used, and a failed call leaves no files behind.
     ///
+    /// The saved replicas refuse to start again, because a new cluster would lack their later
+    /// writes. To run them after all, delete the file `.outvote-saved` in each directory.
+    ///
     /// # Errors
     /// Fails if a replica is still running, the replicas did not stop at the same block, none of
     /// them has a good copy of some blob, or the file already exists.
@@ -81,8 +86,13 @@ impl Snapshot {
     ) -> Result<Self, SnapshotError> {
         let writer = SnapshotWriter::begin(file.as_ref())?;
         let open = |home: &Path| StoppedReplica::open(&NodeDir::new(home), Box::new(make()));
-        let replicas = homes.into_iter().map(|home| open(home.as_ref())).collect::<Result<Vec<_>, _>>()?;
-        Ok(writer.run(replicas, |_| ())?.0)
+        let homes: Vec<PathBuf> = homes.into_iter().map(|home| home.as_ref().into()).collect();
+        let replicas = homes.iter().map(|home| open(home)).collect::<Result<Vec<_>, _>>()?;
+        let (snapshot, _) = writer.run(replicas, |_| ())?;
+        for path in homes.iter().map(|home| home.join(ReplicaFile::SavedInSnapshot)) {
+            atomic_file::replace(&path, b"", 0o644).map_err(|source| NodeError::Write { path, source })?;
+        }
+        Ok(snapshot)
     }
 
     /// Reads a snapshot's head and verifies the old committee's signatures on it.

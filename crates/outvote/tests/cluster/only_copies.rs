@@ -97,6 +97,7 @@ async fn a_single_replica_recreates_the_certificates_that_its_log_has_lost() {
         let saved = Snapshot::save([home.root()], Counter::default, file).unwrap();
         saved.verify().unwrap();
         assert!(saved.last_block().0 >= Sequence(2 * (round + 1)), "all that was acknowledged");
+        fs::remove_file(home.root().join(".outvote-saved")).unwrap();
     }
     // D17: the voting state itself cannot be recovered.
     fs::remove_dir_all(home.root().join("data/log")).unwrap();

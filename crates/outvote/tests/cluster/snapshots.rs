@@ -51,6 +51,8 @@ async fn a_users_application_continues_from_a_snapshot() {
     let [old, new, file] = ["old", "new", "counter.snapshot"].map(|name| folder.path().join(name));
     let keys = three(&old).await;
     let saved = Snapshot::save([&old], Counter::default, &file).unwrap();
+    let refused = Embedded::open(&old, Counter::default()).await.unwrap_err().to_string();
+    assert!(refused.contains(".outvote-saved") && refused.contains("conflicting history"), "{refused}");
     let read = Snapshot::open(&file).unwrap();
     read.verify().unwrap();
     // Without blobs, the snapshot keeps the format that older programs read.

@@ -65,10 +65,6 @@ impl Save {
         // After an interrupt, exit without waiting for the blocking disk task.
         runtime.shutdown_background();
         let snapshot = done.inspect_err(|_| saving.discard())?;
-        for home_dir in self.homes.iter().map(ClusterDir::new).filter(|home_dir| !home_dir.homes().is_empty())
-        {
-            home_dir.record_snapshot(&self.file);
-        }
         if let skipped @ 1.. = snapshot.skipped_blobs() {
             note(&format!("warning: {skipped} missing or damaged blobs were left out of the snapshot"));
         }
@@ -115,9 +111,7 @@ impl Save {
         for (id, reason) in mismatched {
             note(&format!("warning: the state of replica {id} differs from the signed state: {reason}"));
         }
-        // Errors are ignored: the marker only warns operators, and the snapshot is complete without
-        // it.
-        homes.iter().for_each(|home| drop(SnapshotMarker::Saved.mark(home)));
+        homes.iter().try_for_each(|home| SnapshotMarker::Saved.mark(home))?;
         Ok(snapshot)
     }
 
