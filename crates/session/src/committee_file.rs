@@ -145,7 +145,8 @@ impl CommitteeFile {
     /// Creates the committee file for a new cluster in Byzantine mode.
     ///
     /// # Errors
-    /// Fails if there are too few or too many members, or if their keys are invalid.
+    /// Fails if there are too few or too many members, if their keys are invalid, or if a
+    /// parameter is out of range.
     pub fn create(
         members: Vec<MemberEntry>,
         genesis_salt: [u8; 32],
@@ -171,6 +172,7 @@ impl CommitteeFile {
         let members = BoundedVec::new(keys).ok_or(QuorumError::TooMany(count))?;
         let committee = Committee { genesis_salt, epoch: Epoch(0), mode, demo, parameters, members };
         check(&committee, &[])?;
+        committee_parameters::check_parameters(&parameters)?;
         let http = vec![String::new(); count];
         Ok(Self { committee, addresses, http })
     }

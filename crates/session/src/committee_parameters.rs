@@ -33,6 +33,29 @@ pub const PARAMETERS: &[(&str, u64, &str)] = &[
     ),
 ];
 
+/// Checks every setting of a cluster that is being founded or joined. A stored committee is not
+/// checked, because its cluster ID covers the settings and its data must still open.
+///
+/// # Errors
+/// Fails if a setting would let the replicas' logs grow until their disks are full.
+pub fn check_parameters(parameters: &Parameters) -> Result<(), CommitteeFileError> {
+    // The pattern has no `..`, so that a new setting needs a decision here. Rotation may be off, so
+    // no tenure is too long, and a short one only slows the cluster down.
+    let Parameters { checkpoint_interval, checkpoint_bytes, tenure_blocks: _, tenure_ms: _ } = *parameters;
+    for (key, value, max) in [
+        ("checkpoint_interval", checkpoint_interval, 1_000_000),
+        ("checkpoint_bytes", checkpoint_bytes, 1 << 30),
+    ] {
+        if !(1..=max).contains(&value) {
+            return Err(CommitteeFileError::Unsound(format!(
+                "{key} is {value}, but must be between 1 and {max}, because only checkpoints keep the log \
+                 from filling the disk. The cluster has to be founded with another value"
+            )));
+        }
+    }
+    Ok(())
+}
+
 /// Reads the settings from the file's top-level table.
 pub(crate) fn read(top: &Fields<'_>) -> Result<Parameters, CommitteeFileError> {
     Ok(Parameters {

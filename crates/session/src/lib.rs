@@ -57,7 +57,7 @@ mod signed_answer;
 
 pub use block_subscriber::BlockSubscriber;
 pub use committee_file::{CommitteeFile, CommitteeFileError, MemberEntry};
-pub use committee_parameters::PARAMETERS;
+pub use committee_parameters::{PARAMETERS, check_parameters};
 pub use handovers::handovers_in;
 pub use output::{
     BatchResults, Committed, OperationResult, Outcome, Output, QueryId, QueryResponse, ReceiptId, Rejected,

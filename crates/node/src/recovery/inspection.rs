@@ -16,7 +16,7 @@ use outvote_ledger::execution::was_created_with_rules;
 use outvote_ledger::rules::{RULES_KEY, unsupported, version_at};
 use outvote_ledger::{Application, Executor};
 use outvote_replica::may_vote;
-use outvote_session::CommitteeFileError;
+use outvote_session::{CommitteeFileError, check_parameters};
 use outvote_storage::{
     Log, LogOptions, RealDisk, StateOptions, StateStore, StorageError, VotingStatus, check_owner, log_epochs,
     log_path,
@@ -178,6 +178,11 @@ impl<'a> Inspection<'a> {
         if self.epoch == Epoch(0) && is_blank(&log)? {
             self.facts.owner = Owner::Blank;
             self.settings.is_directory_blank = true;
+            // An operator who has copied a founder's file here joins with this first start.
+            if self.facts.voting == Voting::Allowed && !self.path(ReplicaFile::State).exists() {
+                check_parameters(&committee.parameters)
+                    .map_err(|error| NodeError::Committee { path: self.home.committee(), error })?;
+            }
         } else if self.path(ReplicaFile::Cluster).is_file()
             && let Err(error) = check_owner(
                 &mut RealDisk::read_only(&data),

@@ -2,7 +2,7 @@
 
 use super::{SetupError, files};
 use outvote_node::{NodeDir, NodeError, atomic_file};
-use outvote_session::CommitteeFile;
+use outvote_session::{CommitteeFile, check_parameters};
 use outvote_types::{Member, Mode};
 
 /// Makes the replica in `dir` belong to the cluster with this committee file.
@@ -80,6 +80,10 @@ pub fn join(
              trust only the members that the group has agreed on",
             missing.link_key.to_hex()
         )));
+    }
+    if !files::exists(&dir.committee())? {
+        check_parameters(&file.committee.parameters)
+            .map_err(|error| SetupError::Refused(error.to_string()))?;
     }
     let path = dir.committee();
     Ok(atomic_file::replace(&path, committee.as_bytes(), 0o644)

@@ -33,6 +33,7 @@ mod only_copies;
 mod open_files;
 mod outbox;
 mod outcomes;
+mod parameters;
 mod poison;
 mod privacy;
 mod queries;

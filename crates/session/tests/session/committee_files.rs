@@ -204,3 +204,18 @@ fn junk_never_panics() {
         assert!(CommitteeFile::parse(junk).is_err());
     }
 }
+
+#[test]
+fn a_cluster_without_checkpoints_cannot_be_founded_but_a_stored_one_opens() {
+    let usual = Parameters::default();
+    for (key, parameters) in [
+        ("checkpoint_interval", Parameters { checkpoint_interval: 1_000_001, ..usual }),
+        ("checkpoint_bytes", Parameters { checkpoint_bytes: (1 << 30) + 1, ..usual }),
+    ] {
+        let refused = CommitteeFile::create(entries(4), [3; 32], true, parameters).unwrap_err().to_string();
+        assert!(refused.contains(key) && refused.contains("must be between 1 and"), "{refused}");
+        let mut stored = CommitteeFile::parse(&text()).unwrap();
+        stored.committee.parameters = parameters;
+        assert_eq!(CommitteeFile::parse(&stored.to_toml()).unwrap(), stored);
+    }
+}

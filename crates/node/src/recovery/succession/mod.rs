@@ -88,10 +88,12 @@ pub fn found(
         approvals: BoundedVec::default(),
         salt,
     };
-    let file =
-        CommitteeFile::create_in(Mode::Federated, vec![founder], record.digest().0, false, old.parameters)
-            .map_err(|error| NodeError::Committee { path: home.committee(), error })?
-            .with_http([http]);
+    // A stored committee may have settings with which no cluster can be founded.
+    let parameters =
+        outvote_session::check_parameters(&old.parameters).map(|()| old.parameters).unwrap_or_default();
+    let file = CommitteeFile::create_in(Mode::Federated, vec![founder], record.digest().0, false, parameters)
+        .map_err(|error| NodeError::Committee { path: home.committee(), error })?
+        .with_http([http]);
     // H39: this shows users who makes the claim. Without approvals, it authorises nothing.
     let signature =
         Some(sign_body(&key, &old.domain(), MigrationCertificate::naming(&file.committee)).signature);

@@ -64,6 +64,8 @@ pub(super) fn check_committee(
     existing: Option<&ReplicaDir>,
 ) -> Result<(), Failure> {
     let committee = CommitteeFile::parse(text).map_err(Failure::failed)?.committee;
+    outvote_session::check_parameters(&committee.parameters)
+        .map_err(|error| Failure::rejected(format!("this machine did not join: {error}")))?;
     let is_listed_unasked = |dir: &ReplicaDir| {
         committee.keys().any(|key| key == dir.own.consensus_key || key == dir.own.link_key)
             && !Confirmation::load(dir.home.root()).covers(committee.mode, &committee.members)
