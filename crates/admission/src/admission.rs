@@ -125,8 +125,7 @@ impl Admission {
                 session.account.is_none() && session.executed.0 < self.policy.established_from;
             self.connections.set_has_low_priority(id, has_short_history || is_large(&request));
             let waiting = Waiting {
-                // R14: only a connection that has sent an ordered query gets its response.
-                may_skip: may_skip && !request.has_query && self.connections.bytes <= HELD_BYTES_MAX,
+                may_skip: may_skip && self.connections.bytes <= HELD_BYTES_MAX,
                 is_low_priority: is_newcomer || is_large(&request),
                 is_far_ahead: is_newcomer && nonce.since(session.executed) > LEAD_MAX,
                 arrived: now,

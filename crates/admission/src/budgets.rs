@@ -10,7 +10,6 @@ use crate::reservations::Reservations;
 use crate::scarce_space::ScarceSpace;
 use outvote_application::Account;
 use outvote_types::checkpoint::FIRST_TICK_NONCE;
-use outvote_types::disk_budget::QUERY_BYTES;
 use outvote_types::limits::NONCE_WINDOW;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, WallTime};
 use outvote_util::bounds::RecentMap;
@@ -19,7 +18,7 @@ use outvote_util::bounds::RecentMap;
 pub(crate) const REMEMBERED: usize = 32_768;
 /// When to retry if the obstacle is a request in progress.
 const RETRY_SOON: Busy = Busy { retry_after_ms: 50 };
-/// The answer to a client that replays a replica's tick.
+/// The answer to a client that replays a replica's tick, or sends an ordered query.
 const RETRY_NEVER: Busy = Busy { retry_after_ms: u32::MAX };
 /// The application is asked again about a named account's request that may cost more than this. A
 /// user who has just been removed can then send little before the replica notices.
@@ -105,7 +104,7 @@ impl Budgets {
     pub(crate) fn needs_standing(&self, request: &Candidate) -> bool {
         let author = self.author(&request.author);
         let payer = author.payer(request.author);
-        let is_costly = request.has_query || request.stored_bytes() > UNCHECKED_BYTES_MAX;
+        let is_costly = request.stored_bytes() > UNCHECKED_BYTES_MAX;
         self.is_disk_nearly_full
             || !(author.is_current && author.has_succeeded)
             || payer == Payer::Strangers
@@ -138,6 +137,10 @@ impl Budgets {
         standing: Option<Standing>,
         executed: Nonce,
     ) -> Result<Option<Digest>, Busy> {
+        // R14: "invalid" would be wrong, because a block from before the upgrade may have it.
+        if request.has_query {
+            return Err(RETRY_NEVER);
+        }
         if self.own_key == Some(request.session) {
             return Ok(None);
         }
@@ -156,7 +159,7 @@ impl Budgets {
         let payer = payer.unwrap_or(author.payer(request.author));
         if self.is_disk_nearly_full {
             let may_write = payer != Payer::Strangers || !self.is_strict;
-            self.scarce_space.admit(now, request, standing, may_write, self.are_queries_free(payer))?;
+            self.scarce_space.admit(now, request, standing, may_write)?;
         }
         let is_strict = self.is_strict || standing.is_none();
         let mut decision = self.check(now, request, payer, executed, is_strict);
@@ -184,10 +187,6 @@ impl Budgets {
         decision.map(|()| if let Payer::Named(name) = payer { Some(name) } else { None })
     }
 
-    const fn are_queries_free(&self, payer: Payer) -> bool {
-        !self.is_strict && !matches!(payer, Payer::Named(_))
-    }
-
     /// Checks every budget to which the ledger might charge the request.
     fn check(
         &mut self,
@@ -202,8 +201,6 @@ impl Budgets {
         if lead > 1 {
             rest = rest.min(self.rest_bytes(now, payer.early(), is_strict)?);
         }
-        let responses = if request.has_query && !self.are_queries_free(payer) { QUERY_BYTES } else { 0 };
-        let bytes = request.stored_bytes() + responses;
         let may_be_replay = executed.since(request.nonce) >= NONCE_WINDOW
             || (lead != 1 && self.unfinished.get(&(request.session, request.nonce)).is_some());
         let (payer, rest) = if may_be_replay {
@@ -211,14 +208,15 @@ impl Budgets {
         } else {
             (payer, rest)
         };
-        // An account is charged afterwards, unless a small request can have a large response.
-        if !payer.is_shared() && responses == 0 {
+        // An account is charged afterwards.
+        if !payer.is_shared() {
             return Ok(());
         }
         // A request must fit into a shared budget, or a large one would lock out the small ones for
         // hours. An early request must leave half of it for its predecessors.
         let kept = if lead > 1 { payer.burst_bytes(is_strict) / 2 } else { 0 };
-        let is_reserved = self.reservations.try_add(now, request, payer, bytes, rest.saturating_sub(kept));
+        let room = rest.saturating_sub(kept);
+        let is_reserved = self.reservations.try_add(now, request, payer, request.stored_bytes(), room);
         if is_reserved { Ok(()) } else { Err(RETRY_SOON) }
     }
 
@@ -263,12 +261,7 @@ impl Budgets {
         if matches!(fate, Fate::Held | Fate::PutOff | Fate::NonceReused | Fate::Duplicate) {
             self.unfinished.insert((request.session, request.nonce), ());
         }
-        let Some(Debt { payer, paid_at }) = *debt else {
-            if *fate == Fate::Answered && self.is_disk_nearly_full {
-                self.scarce_space.on_free_query(now, request);
-            }
-            return;
-        };
+        let Some(Debt { payer, paid_at }) = *debt else { return };
         self.paid_at.insert(payer, paid_at);
         if author.is_current && (*fate != Fate::Succeeded || request.operations > 0) {
             self.authors.insert(request.author, Author { is_current: false, ..author });

@@ -30,7 +30,7 @@ pub struct Outcome {
     /// The request's digest.
     pub digest: Digest,
     /// The request. Its size includes its results. If it has [succeeded](Fate::Succeeded), the size
-    /// and the number of operations cover only the rejected ones.
+    /// and the number of operations cover only the rejected ones, unless it has an ordered query.
     pub request: Candidate,
     /// What became of the request.
     pub fate: Fate,
@@ -135,10 +135,15 @@ impl Debts {
         self.is_strict |= assignment.is_declared_stranger;
         let Outcome { digest, request, fate, .. } = *outcome;
         let bytes = request.stored_bytes();
-        // Without accounts, an honest reader cannot be told from an attacker.
-        let are_queries_free = !self.is_strict && !matches!(assignment.payer, Payer::Named(_));
+        if request.has_query && !injected_bugs::is_on(Bug::OrderedQueriesFree) {
+            // R14: no honest replica lets such a request in, so no client's budget covers it. A held
+            // one is charged in advance, while it is known which leader has proposed it.
+            let advance = if fate == Fate::Held { bytes + QUERY_BYTES } else { 0 };
+            let overdraft_bytes = if outcome.was_held { 0 } else { bytes + advance + share_bytes };
+            return Charge { debt: None, overdraft_bytes };
+        }
         let is_final = fate.is_final();
-        if is_final && let Some(refund) = self.try_settle_held(outcome, are_queries_free) {
+        if is_final && let Some(refund) = self.try_settle_held(outcome) {
             return refund;
         }
         // A request that was put off may be held later, and must then still leave its deposit.
@@ -153,7 +158,6 @@ impl Debts {
         // A session's first request has no predecessor to keep out.
         let early = if request.nonce.0 > 1 { assignment.payer.early() } else { assignment.payer };
         match fate {
-            Fate::Answered if are_queries_free => Charge::default(),
             Fate::Tick if bytes <= FREE_TICK_BYTES_MAX && self.try_spend_tick(request.session) => {
                 Charge::default()
             }
@@ -163,8 +167,7 @@ impl Debts {
             Fate::Held => {
                 // The request will be stored again with its results. That is charged now, while it
                 // is still known which replicas have let the request in.
-                let responses = if request.has_query && !are_queries_free { QUERY_BYTES } else { 0 };
-                let charged_bytes = 2 * bytes + responses + share_bytes;
+                let charged_bytes = 2 * bytes + share_bytes;
                 let charge = self.add(early, request.author, charged_bytes);
                 let overdraft_bytes = charge.overdraft_bytes;
                 self.seen.insert(digest, Some(Deposit { payer: early, charged_bytes, overdraft_bytes }));
@@ -176,14 +179,13 @@ impl Debts {
 
     /// Refunds what a held request has not needed, once it has its final result. Returns `None` if
     /// the request was not held.
-    pub fn try_settle_held(&mut self, outcome: &Outcome, are_queries_free: bool) -> Option<Charge> {
+    pub fn try_settle_held(&mut self, outcome: &Outcome) -> Option<Charge> {
         let Some(Some(deposit)) = self.seen.get(&outcome.digest).copied() else {
             return outcome.was_held.then(Charge::default);
         };
         self.seen.remove(&outcome.digest);
-        let is_free = outcome.fate == Fate::Answered && are_queries_free;
         let Candidate { bytes, operations, .. } = outcome.request;
-        let needed = if is_free { 0 } else { 2 * stored_bytes(bytes, operations) };
+        let needed = 2 * stored_bytes(bytes, operations);
         let refund = deposit.charged_bytes.saturating_sub(needed.max(deposit.overdraft_bytes));
         let debt = self.entries.get_mut(&deposit.payer).map(|Entry { debt, .. }| {
             debt.paid_at = WallTime(debt.paid_at.0.saturating_sub(deposit.payer.time_us(refund)));

@@ -18,7 +18,7 @@ pub struct Candidate {
     pub bytes: usize,
     /// The number of operations.
     pub operations: usize,
-    /// True if an operation is an ordered query.
+    /// True if an operation is an ordered query (R14).
     pub has_query: bool,
 }
 
@@ -54,8 +54,8 @@ pub struct Standing {
     pub executed: Nonce,
     /// True if the ledger knows of a successful command of the author (P25).
     pub has_succeeded: bool,
-    /// True if every operation is a query or deletes data. It matters only near a full disk.
-    pub only_reads_or_deletes: bool,
+    /// True if every operation deletes data. It matters only near a full disk.
+    pub only_deletes: bool,
     /// P26: true if this very request has succeeded in a trial.
     pub has_passed_trial: bool,
     /// E15: true if a member has signed the request as a tick.
@@ -102,9 +102,7 @@ pub struct Busy {
 pub enum Fate {
     /// At least one of the author's commands succeeded.
     Succeeded,
-    /// No operation was rejected, but the author only sent ordered queries.
-    Answered,
-    /// None of the author's commands succeeded, and the application rejected an operation.
+    /// None of the author's commands succeeded.
     Rejected,
     /// The request is stored until its predecessors have been applied (E3).
     Held,
@@ -122,7 +120,7 @@ impl Fate {
     /// Returns true if the request has used up its nonce (E2).
     #[must_use]
     pub const fn is_final(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Answered | Self::Rejected)
+        matches!(self, Self::Succeeded | Self::Rejected)
     }
 }
 

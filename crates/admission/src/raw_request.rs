@@ -17,8 +17,6 @@ pub struct RawRequest {
     pub session: PublicKey,
     /// The request's number in that session.
     pub nonce: Nonce,
-    /// True if the request contains an ordered query.
-    pub has_query: bool,
     /// The number of operations in the request.
     pub operations: usize,
     /// The request's encoding, which ends with its signature.
@@ -46,7 +44,6 @@ impl RawRequest {
         let (session, rest) = bytes.split_first_chunk()?;
         let (nonce, rest) = rest.split_first_chunk()?;
         let (operations, mut rest) = split_length(rest)?;
-        let mut has_query = false;
         let operations = operations & !(nested::MARK as usize);
         // Decoding would reject the request too, but its size would first fill the window.
         if operations > MAX_OPERATIONS_PER_REQUEST {
@@ -55,8 +52,7 @@ impl RawRequest {
         for _ in 0..operations {
             let (has_author, tail) = rest.split_first()?;
             let author_bytes = if *has_author == 0 { 0 } else { AUTHOR_BYTES };
-            let (is_query, tail) = tail.get(author_bytes..)?.split_first()?;
-            has_query |= *is_query != 0;
+            let (_is_query, tail) = tail.get(author_bytes..)?.split_first()?;
             let (payload_bytes, tail) = split_length(tail)?;
             rest = tail.get(payload_bytes..)?;
         }
@@ -64,7 +60,6 @@ impl RawRequest {
         Some(Self {
             session: PublicKey(*session),
             nonce: Nonce(u64::from_le_bytes(*nonce)),
-            has_query,
             operations,
             bytes,
         })

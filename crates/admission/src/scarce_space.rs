@@ -10,24 +10,18 @@ const BUSY: Busy = Busy { retry_after_ms: 1_000 };
 
 #[derive(Debug)]
 pub(crate) struct ScarceSpace {
-    /// The highest nonce with which each session has read or deleted.
+    /// The highest nonce with which each session has deleted.
     deletions: RecentMap<PublicKey, Nonce>,
     /// Pays for the writes behind which a deletion waits.
     writes: Allowance,
-    /// Pays for the ordered queries that are charged to no account.
-    queries: Allowance,
 }
 
 impl ScarceSpace {
     pub(crate) fn new() -> Self {
-        Self {
-            deletions: RecentMap::new(REMEMBERED),
-            writes: Allowance::default(),
-            queries: Allowance::default(),
-        }
+        Self { deletions: RecentMap::new(REMEMBERED), writes: Allowance::default() }
     }
 
-    /// Admits reads and deletions. Requests execute in order, so a session's earlier writes must
+    /// Admits deletions. Requests execute in order, so a session's earlier writes must
     /// pass too, or a user who has tried to write could never delete.
     pub(crate) fn admit(
         &mut self,
@@ -35,11 +29,9 @@ impl ScarceSpace {
         request: &Candidate,
         standing: Option<Standing>,
         may_write: bool,
-        are_queries_free: bool,
     ) -> Result<(), Busy> {
         let awaited = self.deletions.get(&request.session).copied().unwrap_or_default();
-        let is_read_refused = request.has_query && are_queries_free && self.queries.rest_bytes(now) == 0;
-        if standing.is_some_and(|standing| standing.only_reads_or_deletes) && !is_read_refused {
+        if standing.is_some_and(|standing| standing.only_deletes) {
             self.deletions.insert(request.session, awaited.max(request.nonce));
             return Ok(());
         }
@@ -48,10 +40,5 @@ impl ScarceSpace {
         }
         self.writes.spend(now, request);
         Ok(())
-    }
-
-    /// Charges an executed query. The size of `request` includes the responses.
-    pub(crate) fn on_free_query(&mut self, now: Instant, request: &Candidate) {
-        self.queries.spend(now, request);
     }
 }

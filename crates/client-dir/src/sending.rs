@@ -151,11 +151,7 @@ impl Sender {
                  free some space)"
                     .into()
             }
-            _ if client.is_told_busy().await => {
-                "the replicas are running, but tell this key to wait. They are overloaded, or too many requests \
-                 were rejected from this user or, if the key is new, from all new keys together (try again later)"
-                    .into()
-            }
+            _ if client.is_told_busy().await => outvote_client::BUSY_REASON.into(),
             _ => "the replicas did not commit the request in time (run `outvote doctor` to find the cause)"
                 .into(),
         }

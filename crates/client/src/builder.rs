@@ -42,7 +42,6 @@ pub struct ClientBuilder {
     timeouts: Timeouts,
     seen: Sequence,
     follows_changes: bool,
-    orders_queries: bool,
     nests_requests: bool,
     on_change: ChangeCallback,
     connector: Connector,
@@ -65,7 +64,6 @@ impl ClientBuilder {
             timeouts,
             seen,
             follows_changes: true,
-            orders_queries: false,
             nests_requests: true,
             on_change,
             connector: Connector::default(),
@@ -159,16 +157,6 @@ impl ClientBuilder {
         self
     }
 
-    /// Sets whether a query is submitted through consensus if the replicas' responses still differ
-    /// after several round trips. The default is false, and such a query is repeated until its
-    /// deadline. An ordered query needs an identity, has no proof, and is stored in the log.
-    /// **Replicas of earlier releases show its response to every client.**
-    #[must_use]
-    pub fn order_queries(mut self, orders: bool) -> Self {
-        self.orders_queries = orders;
-        self
-    }
-
     /// Sets whether requests with 16 or more operations get the nested form, which replicas hash
     /// faster. The default is true, and takes effect once all replicas support that form. Disable
     /// this if programs of earlier releases must fetch or verify the receipts of this client's
@@ -228,7 +216,6 @@ impl ClientBuilder {
             timeouts,
             seen,
             follows_changes,
-            orders_queries,
             nests_requests,
             on_change,
             connector,
@@ -248,7 +235,6 @@ impl ClientBuilder {
         let batches = Batches::new(Arc::clone(&queues));
         tokio::spawn(Driver::new(pool, discovery, batches).run(command_receiver, events, discoveries));
         let mut client = Client::new(committees, commands, queues, session, timeouts, follows_changes);
-        client.orders_queries = orders_queries;
         client.signer = identity.as_ref().map(|(signer, _)| Signer::of(signer));
         Ok(Starting { client, identity })
     }

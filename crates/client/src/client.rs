@@ -43,7 +43,6 @@ pub struct Client {
     session: Option<PublicKey>,
     pub(crate) timeouts: Timeouts,
     pub(crate) follows_changes: bool,
-    pub(crate) orders_queries: bool,
     pub(crate) signer: Option<Signer>,
     pub(crate) query_identity: QueryIdentity,
     /// When the client started to connect.
@@ -73,7 +72,6 @@ impl Client {
             session,
             timeouts,
             follows_changes,
-            orders_queries: false,
             signer: None,
             query_identity: QueryIdentity::Anonymous,
             since,

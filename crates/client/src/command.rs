@@ -73,18 +73,15 @@ pub(crate) enum Command {
         responder: Responder<SubmitResult>,
     },
     Query {
-        via: Option<PublicKey>,
         query: Vec<u8>,
         min_sequence: Option<Sequence>,
         responder: Responder<QueryResponse>,
     },
     QueryLatest {
-        via: Option<PublicKey>,
         query: Vec<u8>,
         responder: Responder<QueryResponse>,
     },
     Read {
-        via: Option<PublicKey>,
         query: Vec<u8>,
         is_latest: bool,
         responder: Responder<QueryResponse>,

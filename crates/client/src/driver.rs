@@ -1,6 +1,7 @@
 //! The driver: the single task that owns the session pool and connects it to callers and sockets.
 
 use crate::batching::Batches;
+use crate::busy_warning::{BUSY_REASON, BusyWarning};
 use crate::callers::Features;
 use crate::client::ConnectionState;
 use crate::command::{Blocks, Command, Responder, Work};
@@ -72,6 +73,7 @@ pub(crate) struct Driver {
     pub(crate) last_heartbeat: Instant,
     /// The keys that this client can prove.
     pub(crate) signers: BTreeMap<PublicKey, SessionKey>,
+    busy_warning: BusyWarning,
     next_id: u64,
 }
 
@@ -96,6 +98,7 @@ impl Driver {
             watches: BTreeMap::new(),
             last_heartbeat: Instant(0),
             signers: BTreeMap::new(),
+            busy_warning: BusyWarning::default(),
             next_id: 0,
         }
     }
@@ -168,6 +171,13 @@ impl Driver {
                 subscriber.tick(now);
             }
             self.process_outputs(now);
+            self.try_warn_of_busy(now);
+        }
+    }
+
+    fn try_warn_of_busy(&mut self, now: Instant) {
+        if self.busy_warning.observe(now, self.pool.is_told_busy()) {
+            tracing::warn!("a request is still pending: {BUSY_REASON}");
         }
     }
 
@@ -225,18 +235,18 @@ impl Driver {
                 }
                 Err(error) => respond(responder, Err(error.into())),
             },
-            Command::Query { via, query: bytes, min_sequence, responder } => {
+            Command::Query { query: bytes, min_sequence, responder } => {
                 let min_sequence = min_sequence.unwrap_or(self.pool.seen());
-                let query = self.pool.query(now, via, bytes, min_sequence);
+                let query = self.pool.query(now, bytes, min_sequence);
                 self.await_response(query, responder);
             }
-            Command::QueryLatest { via, query: bytes, responder } => {
-                let query = self.pool.query_latest(now, via, bytes);
+            Command::QueryLatest { query: bytes, responder } => {
+                let query = self.pool.query_latest(now, bytes);
                 self.await_response(query, responder);
             }
-            Command::Read { via, query: bytes, is_latest, responder } => {
+            Command::Read { query: bytes, is_latest, responder } => {
                 let read = if is_latest { Pool::read_latest } else { Pool::read };
-                let query = read(&mut self.pool, now, via, bytes);
+                let query = read(&mut self.pool, now, bytes);
                 self.await_response(query, responder);
             }
             Command::Receipt { request_id, index, payloads, responder } => {

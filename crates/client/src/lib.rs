@@ -27,11 +27,13 @@ mod heartbeat;
 mod batching;
 mod block_stream;
 mod builder;
+mod busy_warning;
 mod callers;
 mod client;
 mod forgotten_blocks;
 mod queries;
 mod relay;
+mod session_end;
 mod submission;
 mod watch;
 
@@ -42,6 +44,7 @@ pub use batching::{ExecuteError, Executed, Execution, PendingExecution};
 pub use blobs::{BlobDownload, BlobError, BlobOptions, BlobUpload};
 pub use block_stream::BlockStream;
 pub use builder::ClientBuilder;
+pub use busy_warning::BUSY_REASON;
 pub use client::{Client, ConnectionState};
 #[doc(hidden)]
 pub use directory::{request_directory, request_epoch_proofs};

@@ -1,20 +1,13 @@
 //! Reads that bypass consensus: application queries and replicas' signed status statements.
 
-use crate::callers::QueryIdentity;
 use crate::client::Client;
 use crate::command::Command;
 use crate::error::ClientError;
 use outvote_crypto::{Keyring, Verifier};
 use outvote_session::{QueryResponse, SignedStatement};
-use outvote_types::{Challenge, PublicKey, ReplicaId, Sequence};
+use outvote_types::{Challenge, ReplicaId, Sequence};
 
 impl Client {
-    /// R7: returns the session through which a query may be submitted to consensus, if any.
-    fn ordering_session(&self) -> Option<PublicKey> {
-        // R15: a query that names a caller never enters the log.
-        self.session().filter(|_| self.orders_queries && self.query_identity == QueryIdentity::Anonymous)
-    }
-
     /// Sends a query to the application and returns a response on which `f + 1` replicas agree. The
     /// response is at least as recent as every commit and every response that this client has seen.
     /// No other client sees the query or its response. [`QueryResponse::signed`] returns the
@@ -26,8 +19,8 @@ impl Client {
     /// # Errors
     /// Fails if no such response arrives before the deadline.
     pub async fn query_stale(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
-        let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
-        self.ask(|responder| Command::Query { via, query, min_sequence: None, responder }).await
+        let query = self.wire_query(query.into())?;
+        self.ask(|responder| Command::Query { query, min_sequence: None, responder }).await
     }
 
     /// Like `query_stale`, but requires a response from block `min_sequence` or later.
@@ -39,23 +32,20 @@ impl Client {
         query: impl Into<Vec<u8>>,
         min_sequence: Sequence,
     ) -> Result<QueryResponse, ClientError> {
-        let (via, query, min_sequence) =
-            (self.ordering_session(), self.wire_query(query.into())?, Some(min_sequence));
-        self.ask(|responder| Command::Query { via, query, min_sequence, responder }).await
+        let query = self.wire_query(query.into())?;
+        let min_sequence = Some(min_sequence);
+        self.ask(|responder| Command::Query { query, min_sequence, responder }).await
     }
 
     /// Like `query_stale`, but linearizable: the response reflects every result that any client
     /// received before this call. It needs one more round trip and a reachable quorum, but no
     /// block.
     ///
-    /// If fewer than a quorum of replicas run a version that supports this, the client needs
-    /// [`order_queries`](crate::ClientBuilder::order_queries).
-    ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.
     pub async fn query_latest(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
-        let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
-        self.ask(|responder| Command::QueryLatest { via, query, responder }).await
+        let query = self.wire_query(query.into())?;
+        self.ask(|responder| Command::QueryLatest { query, responder }).await
     }
 
     /// A cheaper [`Client::query_stale`] for responses that you do not need to prove to a third
@@ -66,8 +56,8 @@ impl Client {
     /// # Errors
     /// Fails if no such response arrives before the deadline.
     pub async fn read_stale(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
-        let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
-        self.ask(|responder| Command::Read { via, query, is_latest: false, responder }).await
+        let query = self.wire_query(query.into())?;
+        self.ask(|responder| Command::Read { query, is_latest: false, responder }).await
     }
 
     /// A cheaper [`Client::query_latest`] for responses that you do not need to prove to a third
@@ -76,8 +66,8 @@ impl Client {
     /// # Errors
     /// Fails if no such response arrives before the deadline.
     pub async fn read_latest(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
-        let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
-        self.ask(|responder| Command::Read { via, query, is_latest: true, responder }).await
+        let query = self.wire_query(query.into())?;
+        self.ask(|responder| Command::Read { query, is_latest: true, responder }).await
     }
 
     /// Fetches a replica's signed status statement and verifies its signature and challenge. A

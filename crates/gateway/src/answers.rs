@@ -115,8 +115,8 @@ pub fn json_response(json: Bytes) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], json).into_response()
 }
 
-/// Serialises a signed response. The gateway's clients have no identity and so never order a query
-/// through consensus, which means that their responses are always signed.
+/// Serialises a signed response. The gateway never uses the `read_*` calls, so its responses always
+/// have a proof.
 pub(crate) fn json_of(answered: &QueryResponse) -> Bytes {
     answered.signed().map(|signed| signed.to_json()).unwrap_or_default().into()
 }

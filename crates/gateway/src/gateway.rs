@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, SessionKey, SubmitResult};
 use outvote_crypto::{Check, Sign, Verifier, Verify};
 use outvote_node::{ApiError, NodeHandle, Report};
+use outvote_types::disk_budget::has_query;
 use outvote_types::{Domain, PublicKey, Request, SequenceOffset, Signature};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -186,10 +187,15 @@ impl Gateway {
         }
     }
 
-    /// Checks that a request has an operation, and that all its signatures are valid.
+    /// Checks that a request has an operation and no ordered query, and that all its signatures are valid.
     pub async fn check(&self, request: &Request) -> Result<(), ApiError> {
         if request.body.operations.is_empty() {
             return Err(ApiError::bad_input("the request has no operation", "add at least one operation"));
+        }
+        if has_query(request) {
+            // R14: replicas would leave the request pending.
+            let hint = "send queries to /api/v1/answers, or upgrade the client";
+            return Err(ApiError::bad_input("the request has an ordered query", hint));
         }
         let domain = Domain::clients(&self.committee().committee.cluster_id());
         let checks: Vec<Check> = request

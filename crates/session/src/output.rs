@@ -47,9 +47,8 @@ pub enum Output {
     /// A request that no caller is waiting for has progressed, so its session may have room for
     /// more requests.
     ///
-    /// Either the request was an ordered query, or it was already reported as pending. In the
-    /// second case it has now passed another deadline, or has an outcome that `Pool::retry`
-    /// will deliver.
+    /// The request was already reported as pending. It has now passed another deadline, or has an
+    /// outcome that `Pool::retry` will deliver.
     Late {
         /// The request's ID.
         request_id: RequestId,
@@ -166,12 +165,9 @@ pub struct QueryResponse {
     pub answer: Answer,
     /// The response reflects the state at this sequence number or later.
     pub sequence: Sequence,
-    /// Whether the query had to go through consensus because `f + 1` replicas did not agree in
-    /// time.
-    pub ordered: bool,
-    /// The signed statements of the replicas that agreed. Empty if the query went through consensus
-    /// or was made with `read_stale` or `read_latest`. [`QueryResponse::signed`] converts them to a
-    /// proof that can be shared.
+    /// The signed statements of the replicas that agreed. Empty if the query was made with
+    /// `read_stale` or `read_latest`. [`QueryResponse::signed`] converts them to a proof that can be
+    /// shared.
     pub proof: Vec<Signed<ResponseStatement>>,
 }
 
@@ -195,6 +191,12 @@ pub enum SubmitError {
         "the request exceeds 1 MiB or 1024 operations, or one of its operations exceeds 68 KiB. Split it"
     )]
     TooLarge,
+    /// An operation has its `query` flag set.
+    #[error(
+        "the request has an operation with `query` set, which replicas no longer order. Use \
+         `query_latest` for a linearizable read"
+    )]
+    OrderedQuery,
     /// The nonce already belongs to a different request.
     #[error("this nonce already belongs to another request")]
     NonceTaken,

@@ -51,7 +51,6 @@ pub struct Pool {
     /// For each replica, the highest ID with which its lock was requested, and the number of status
     /// statements still outstanding.
     pub(crate) locks_outstanding: BTreeMap<ReplicaId, (u64, u64)>,
-    pub(crate) ordered: BTreeMap<RequestId, u64>,
     pub(crate) receipt_requests: BTreeMap<u64, ReceiptRequest>,
     /// The chain of committees to include in receipts. After the first epoch it is `None` until
     /// `set_committee_chain` supplies it.
@@ -102,7 +101,6 @@ impl Pool {
             salts_all: false,
             lock_requests: BTreeMap::new(),
             locks_outstanding: BTreeMap::new(),
-            ordered: BTreeMap::new(),
             receipt_requests: BTreeMap::new(),
             lineage: CommitteeChain::new(committee.clone()).ok(),
             timers: Timers::default(),
@@ -175,15 +173,6 @@ impl Pool {
         self.next_nonces.remove(session);
         self.outcome_lookups.retain(|request_id, _| request_id.session != *session);
         self.unwatched.retain(|key| key != session);
-        // A query that was being ordered through this session will get no outcome now. It can only
-        // finish if enough replicas' direct responses agree.
-        let unordered = self.ordered.extract_if(.., |request_id, _| request_id.session == *session);
-        for (_, id) in unordered {
-            if let Some(query) = self.queries.get_mut(&id) {
-                (query.request_id, query.via, query.timer_at) = (None, None, query.deadline);
-                self.timers.set(query.deadline, Timer::Query(id));
-            }
-        }
     }
 
     /// Returns the nonce of the session's next request. Authors need it to sign their operations in

@@ -1,13 +1,13 @@
 //! The pool's handling of messages from replicas.
 
-use crate::output::{Outcome, Output, QueryId, QueryResponse, ReceiptId, RequestId};
+use crate::output::{Outcome, Output, ReceiptId, RequestId};
 use crate::pending::{FollowUp, NONCE_REUSED_CODE, Pending};
 use crate::pool::Pool;
 use crate::tally::BlockResult;
 use crate::timers::{Timer, after_ms};
 use outvote_types::client::{Bundle, Hint, ProvenResult, ReceiptParts, ToClient, ToReplica};
 use outvote_types::injected_bugs::{self, Bug};
-use outvote_types::{Answer, Instant, Nonce, PublicKey, ReplicaId, Reply, Signed};
+use outvote_types::{Instant, Nonce, PublicKey, ReplicaId, Reply, Signed};
 use std::sync::Arc;
 
 /// The interval in milliseconds at which unanswered queries and lookups are repeated.
@@ -172,7 +172,7 @@ impl Pool {
         if pending.is_reported_pending {
             self.outputs.push(Output::Late { request_id });
         } else {
-            self.finish(now, request_id, outcome);
+            self.outputs.push(Output::Finished { request_id, outcome });
         }
         self.send_deferred(now, request_id.session);
     }
@@ -186,6 +186,7 @@ impl Pool {
             state.unsalted.on_own_executed(request_id.nonce);
         }
         self.outcome_lookups.remove(&request_id);
+        self.busy_replicas.clear();
         // The outcome of a repeated request may belong to an earlier transmission.
         if pending.is_sent && !pending.is_broadcast {
             self.fastest_us = self.fastest_us.min(now.since(pending.sent_at));
@@ -193,46 +194,6 @@ impl Pool {
         state.on_outcome(now, &pending, self.links.is_congested_since(pending.sent_at), self.fastest_us);
         self.timers.cancel(pending.timer_at, Timer::Request(request_id.session, request_id.nonce.0));
         Some(pending)
-    }
-
-    pub(crate) fn finish(&mut self, now: Instant, request_id: RequestId, outcome: Outcome) {
-        if !matches!(outcome, Outcome::Pending) {
-            self.busy_replicas.clear();
-        }
-        let Some(id) = self.ordered.remove(&request_id) else {
-            self.outputs.push(Output::Finished { request_id, outcome });
-            return;
-        };
-        // An ordered query produces no `Finished`, so emit `Late` to wake callers that are waiting
-        // for room in this session.
-        self.outputs.push(Output::Late { request_id });
-        let is_displaced = matches!(&outcome, Outcome::Rejected(reason) if reason.code == NONCE_REUSED_CODE);
-        if is_displaced && let Some(query) = self.queries.get_mut(&id) {
-            // E5: the query lost its nonce to another request. It has no side effects, so its timer
-            // can safely submit it again.
-            self.timers.cancel(query.timer_at, Timer::Query(id));
-            (query.request_id, query.timer_at) = (None, after_ms(now, REPEAT_MS).min(query.deadline));
-            self.timers.set(query.timer_at, Timer::Query(id));
-            return;
-        }
-        let Some(query) = self.queries.remove(&id) else { return };
-        self.timers.cancel(query.timer_at, Timer::Query(id));
-        let answer = match outcome {
-            Outcome::Committed(committed) => committed.answer().cloned().map(|answer| QueryResponse {
-                answer,
-                sequence: committed.sequence,
-                ordered: true,
-                proof: Vec::new(),
-            }),
-            Outcome::Rejected(rejected) => Some(QueryResponse {
-                answer: Answer::refused(&rejected.code, &rejected.reason),
-                sequence: query.min_sequence,
-                ordered: true,
-                proof: Vec::new(),
-            }),
-            Outcome::Pending => None,
-        };
-        self.outputs.push(Output::Answered { query: QueryId(id), answer });
     }
 
     /// Returns true if the replicas disagree about this request's result more than `f` liars could

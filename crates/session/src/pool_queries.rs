@@ -9,50 +9,34 @@ use crate::verifier::ReplyVerifier;
 use outvote_types::client::{SHARES_SIGNATURE, ToReplica, id_and_lead};
 use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_QUERY_BYTES};
 use outvote_types::reply::ResponseStatement;
-use outvote_types::{
-    Answer, Blob, Challenge, Instant, Operation, PublicKey, ReplicaId, Sequence, Signed, StatusStatement,
-    decode,
-};
+use outvote_types::{Answer, Challenge, Instant, ReplicaId, Sequence, Signed, StatusStatement, decode};
 use std::collections::BTreeMap;
 
 impl Pool {
     /// Sends a query to all replicas. The result arrives as [`Output::Answered`]. Returns `None` if
     /// the query exceeds the size limit.
     ///
-    /// If the replicas do not agree in time and `via` is set, the query is submitted through
-    /// consensus in that session. The response reflects at least the state at `min_sequence`. Pass
-    /// [`Pool::seen`] to read your own writes.
-    pub fn query(
-        &mut self,
-        now: Instant,
-        via: Option<PublicKey>,
-        bytes: Vec<u8>,
-        min_sequence: Sequence,
-    ) -> Option<QueryId> {
-        let query = self.new_query(now, via, bytes, min_sequence)?;
+    /// The response reflects at least the state at `min_sequence`. Pass [`Pool::seen`] to read your
+    /// own writes.
+    pub fn query(&mut self, now: Instant, bytes: Vec<u8>, min_sequence: Sequence) -> Option<QueryId> {
+        let query = self.new_query(now, bytes, min_sequence)?;
         Some(self.begin_query(query))
     }
 
     /// Like `query`, but linearizable: the response reflects every write that was confirmed to any
     /// client before this call (R10). This needs a quorum of reachable replicas, but no round of
     /// consensus.
-    pub fn query_latest(&mut self, now: Instant, via: Option<PublicKey>, bytes: Vec<u8>) -> Option<QueryId> {
-        let mut query = self.new_query(now, via, bytes, self.seen())?;
+    pub fn query_latest(&mut self, now: Instant, bytes: Vec<u8>) -> Option<QueryId> {
+        let mut query = self.new_query(now, bytes, self.seen())?;
         query.locks = Some(BTreeMap::new());
         Some(self.begin_query(query))
     }
 
-    pub(crate) fn new_query(
-        &self,
-        now: Instant,
-        via: Option<PublicKey>,
-        bytes: Vec<u8>,
-        min_sequence: Sequence,
-    ) -> Option<Query> {
+    pub(crate) fn new_query(&self, now: Instant, bytes: Vec<u8>, min_sequence: Sequence) -> Option<Query> {
         let deadline = after_ms(now, self.deadline_ms());
-        let order_at = after_ms(now, self.tunables.query_patience_ms);
+        let repeat_at = after_ms(now, self.tunables.query_patience_ms);
         let fits = bytes.len() <= MAX_QUERY_BYTES.min(MAX_OPERATION_BYTES);
-        fits.then(|| Query::new(bytes, min_sequence, via, now, deadline, order_at))
+        fits.then(|| Query::new(bytes, min_sequence, now, deadline, repeat_at))
     }
 
     pub(crate) fn insert_query(&mut self, query: Query) -> u64 {
@@ -185,7 +169,7 @@ impl Pool {
         let (quorum, (id, lead)) = (self.keyring().quorum(), id_and_lead(id & !SHARES_SIGNATURE));
         let Some(query) = self.queries.get_mut(&id) else { return };
         let fits = query.fits(&outcome.body, &answer);
-        if query.has(from) && query.request_id.is_none() && !fits {
+        if query.has(from) && !fits {
             return;
         }
         if !fits || outcome.body.replica != from || !is_signed(&self.verifier, &outcome) {
@@ -199,13 +183,11 @@ impl Pool {
         }
         query.on_answer(lead, outcome, answer);
         self.try_decide(now, id);
-        let Some(query) = self.queries.get_mut(&id).filter(|query| query.request_id.is_none()) else {
+        let Some(query) = self.queries.get_mut(&id) else {
             return;
         };
         if query.has_subset_responded(quorum) {
             self.query_remaining_replicas(id);
-        } else if query.is_exhausted(quorum) {
-            self.order_query(now, id);
         } else if let Some(message) = query.next_round(id, quorum) {
             self.send_to_all(&message);
         }
@@ -225,30 +207,8 @@ impl Pool {
         self.outputs.push(Output::Answered { query: QueryId(id), answer: Some(answer) });
     }
 
-    /// R7: submits a query through consensus because the replicas did not agree in time.
-    fn order_query(&mut self, now: Instant, id: u64) {
-        let Some((via, bytes)) =
-            self.queries.get(&id).and_then(|query| query.via.map(|via| (via, query.bytes.clone())))
-        else {
-            return;
-        };
-        let Some(payload) = Blob::new(bytes) else { return };
-        let operation = Operation { author: None, query: true, payload };
-        // Ignore failures such as a full session window, because the query's timer tries again.
-        if let Ok(request_id) = self.submit(now, &via, vec![operation]) {
-            self.ordered.insert(request_id, id);
-            if let Some(query) = self.queries.get_mut(&id) {
-                query.request_id = Some(request_id);
-            }
-        }
-    }
-
     pub(crate) fn on_query_timer(&mut self, now: Instant, id: u64) {
         let Some(query) = self.queries.get(&id) else { return };
-        // A query that is going through consensus finishes when its request does.
-        if query.request_id.is_some() {
-            return;
-        }
         if now >= query.deadline {
             self.queries.remove(&id);
             self.outputs.push(Output::Answered { query: QueryId(id), answer: None });
@@ -257,19 +217,12 @@ impl Pool {
         if query.few.is_some() {
             return self.on_late_read(now, id);
         }
-        // A slow link alone must not turn reads into writes.
-        let order_at = query.order_at.max(after_ms(query.asked_at, self.round_trip.patience_ms()));
-        if now >= order_at && query.via.is_some() {
-            self.order_query(now, id);
-        }
-        let Some(query) = self.queries.get_mut(&id).filter(|query| query.request_id.is_none()) else {
+        let Some(query) = self.queries.get_mut(&id) else {
             return;
         };
         query.timer_at = after_ms(now, self.round_trip.repeat_ms()).min(query.deadline);
         self.timers.set(query.timer_at, Timer::Query(id));
         query.on_repeated();
-        // Repeat the query even if its session had no room to order it, because the replicas may
-        // agree by now.
         for to in self.links.reachable() {
             self.send_query(to, id);
         }

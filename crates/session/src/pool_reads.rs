@@ -7,7 +7,7 @@ use crate::pool::Pool;
 use crate::timers::after_ms;
 use outvote_types::client::{SHARES_SIGNATURE, id_and_lead};
 use outvote_types::reply::QueryResponses;
-use outvote_types::{Answer, Instant, PublicKey, ReplicaId, Signature, Signed};
+use outvote_types::{Answer, Instant, ReplicaId, Signature, Signed};
 
 /// The number of queries in flight at which reads start going to only `f + 1` replicas first. With
 /// fewer, the saved work is not worth the risk of waiting for a slow replica.
@@ -51,8 +51,8 @@ impl Reads {
 impl Pool {
     /// Like [`Pool::query`] at [`Pool::seen`], but much cheaper when many reads are in flight. The
     /// response is verified just as strictly, but comes without a proof for third parties.
-    pub fn read(&mut self, now: Instant, via: Option<PublicKey>, bytes: Vec<u8>) -> Option<QueryId> {
-        let mut query = self.new_query(now, via, bytes, self.seen())?;
+    pub fn read(&mut self, now: Instant, bytes: Vec<u8>) -> Option<QueryId> {
+        let mut query = self.new_query(now, bytes, self.seen())?;
         query.is_read = true;
         let id = self.insert_query(query);
         self.reads.fresh.push((now, id));
@@ -60,8 +60,8 @@ impl Pool {
     }
 
     /// Like [`Pool::query_latest`], but cheaper and without a proof for third parties.
-    pub fn read_latest(&mut self, now: Instant, via: Option<PublicKey>, bytes: Vec<u8>) -> Option<QueryId> {
-        let id = self.query_latest(now, via, bytes)?;
+    pub fn read_latest(&mut self, now: Instant, bytes: Vec<u8>) -> Option<QueryId> {
+        let id = self.query_latest(now, bytes)?;
         // It is not too late to set this, because the query is only sent once a quorum has reported
         // its locks.
         self.queries.get_mut(&id.0)?.is_read = true;

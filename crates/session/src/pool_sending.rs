@@ -252,7 +252,7 @@ impl Pool {
             pending.timer_at = never;
         }
         if !was_reported {
-            self.finish(now, request_id, Outcome::Pending);
+            self.outputs.push(Output::Finished { request_id, outcome: Outcome::Pending });
         } else if needed_until.is_none() {
             self.outputs.push(Output::Late { request_id });
         }

@@ -1,11 +1,11 @@
 //! Queries that bypass consensus and are accepted once `f + 1` replicas give the same response.
 
-use crate::output::{QueryResponse, RequestId};
+use crate::output::QueryResponse;
 use crate::pending::ReplicaSet;
 use outvote_types::client::{MAX_LEAD, SHARES_SIGNATURE, ToReplica, id_with_lead};
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::reply::ResponseStatement;
-use outvote_types::{Answer, Blob, Digest, Instant, PublicKey, Quorum, ReplicaId, Sequence, Signed};
+use outvote_types::{Answer, Blob, Digest, Instant, Quorum, ReplicaId, Sequence, Signed};
 use std::collections::BTreeMap;
 
 /// The first lead to try, in blocks. The lead is how far ahead the replicas are asked to respond,
@@ -25,15 +25,10 @@ pub(crate) struct Query {
     pub(crate) bytes: Vec<u8>,
     digest: Digest,
     pub(crate) min_sequence: Sequence,
-    /// The session through which the query is ordered if the replicas do not agree in time.
-    pub(crate) via: Option<PublicKey>,
-    /// Set once the query has been submitted through consensus.
-    pub(crate) request_id: Option<RequestId>,
     pub(crate) asked_at: Instant,
     /// The replicas that have sent a lock or a response.
     heard: ReplicaSet,
     pub(crate) deadline: Instant,
-    pub(crate) order_at: Instant,
     pub(crate) timer_at: Instant,
     /// R10: for a linearizable query, the lowest lock that each replica has reported since the
     /// query started.
@@ -66,22 +61,18 @@ impl Query {
     pub(crate) fn new(
         bytes: Vec<u8>,
         min_sequence: Sequence,
-        via: Option<PublicKey>,
         asked_at: Instant,
         deadline: Instant,
-        order_at: Instant,
+        repeat_at: Instant,
     ) -> Self {
         Self {
             digest: Digest::of(&bytes),
             bytes,
             min_sequence,
-            via,
-            request_id: None,
             asked_at,
             heard: ReplicaSet::default(),
             deadline,
-            order_at,
-            timer_at: order_at.min(deadline),
+            timer_at: repeat_at.min(deadline),
             locks: None,
             is_read: false,
             few: None,
@@ -192,7 +183,7 @@ impl Query {
             proof.truncate(quorum.weak());
             let sequence = proof.iter().map(|outcome| outcome.body.sequence).min()?;
             let proof = if self.is_read { Vec::new() } else { proof };
-            Some(QueryResponse { answer: answer.clone(), sequence, ordered: false, proof })
+            Some(QueryResponse { answer: answer.clone(), sequence, proof })
         })
     }
 
@@ -212,12 +203,6 @@ impl Query {
         let sequences = self.sequences();
         let lowest = sequences.values().min().copied();
         lowest == sequences.values().max().copied() && lowest >= self.floor(quorum)
-    }
-
-    /// Returns true if every replica has responded at the same block, so waiting longer cannot
-    /// produce agreement.
-    pub(crate) fn is_exhausted(&self, quorum: Quorum) -> bool {
-        self.sequences().len() >= quorum.n() && self.is_at_same_block(quorum)
     }
 
     /// R11: starts a new round once a quorum has responded at different blocks. Returns a query

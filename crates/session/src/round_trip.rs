@@ -5,9 +5,6 @@ use outvote_types::Instant;
 
 /// The longest time that counts as a round trip, in milliseconds. Anything longer is an outage.
 const MAX_MS: u64 = 2_000;
-/// The number of round trips before a query is ordered. A linearizable query needs two, and asking
-/// the replicas for one block (R11) usually needs another two.
-const ROUND_TRIPS_BEFORE_ORDERING: u64 = 6;
 
 /// The time that `f + 1` replicas last took to respond. Liars can neither shorten nor prolong it
 /// beyond the times of the honest replicas.
@@ -24,10 +21,5 @@ impl RoundTrip {
     /// Returns the interval at which an unanswered query is repeated.
     pub(crate) fn repeat_ms(&self) -> u64 {
         self.ms.max(REPEAT_MS)
-    }
-
-    /// Returns how long a query waits at least before it is submitted through consensus.
-    pub(crate) const fn patience_ms(&self) -> u64 {
-        self.ms * ROUND_TRIPS_BEFORE_ORDERING
     }
 }

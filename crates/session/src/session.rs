@@ -68,28 +68,27 @@ impl Session {
         Ok(())
     }
 
-    /// Sends a query. If the replicas do not agree in time, it is submitted through consensus in
-    /// this session. See [`Pool::query`].
+    /// Sends a query. See [`Pool::query`].
     pub fn query(&mut self, now: Instant, query: Vec<u8>, min_sequence: Sequence) -> Option<QueryId> {
-        self.pool.query(now, Some(self.key), query, min_sequence)
+        self.pool.query(now, query, min_sequence)
     }
 
     /// Sends a linearizable query, whose response reflects every previously confirmed write. See
     /// [`Pool::query_latest`].
     pub fn query_latest(&mut self, now: Instant, query: Vec<u8>) -> Option<QueryId> {
-        self.pool.query_latest(now, Some(self.key), query)
+        self.pool.query_latest(now, query)
     }
 
     /// Like [`Session::query`], but cheaper and without a proof for third parties. See
     /// [`Pool::read`].
     pub fn read(&mut self, now: Instant, query: Vec<u8>) -> Option<QueryId> {
-        self.pool.read(now, Some(self.key), query)
+        self.pool.read(now, query)
     }
 
     /// Like [`Session::query_latest`], but cheaper and without a proof for third parties. See
     /// [`Pool::read_latest`].
     pub fn read_latest(&mut self, now: Instant, query: Vec<u8>) -> Option<QueryId> {
-        self.pool.read_latest(now, Some(self.key), query)
+        self.pool.read_latest(now, query)
     }
 
     /// Requests a receipt. See [`Pool::receipt`].

@@ -6,6 +6,7 @@ use crate::pending::{Pending, ReplicaSet};
 use crate::salt::{Unsalted, add_salt};
 use crate::timers::after_ms;
 use outvote_crypto::{Sign, sign_nested_request, sign_request};
+use outvote_types::disk_budget::has_query;
 use outvote_types::limits::{MAX_REQUEST_BYTES, NONCE_WINDOW};
 use outvote_types::{BoundedVec, Domain, Instant, Nonce, Operation, PublicKey, Request, RequestBody};
 use std::collections::{BTreeMap, BTreeSet};
@@ -158,6 +159,10 @@ impl SessionState {
         // break the connection every time that it is sent.
         if request.encoded_bytes() > MAX_REQUEST_BYTES {
             return Err(SubmitError::TooLarge);
+        }
+        // R14: replicas would leave the request pending, and all later ones behind it.
+        if has_query(&request) {
+            return Err(SubmitError::OrderedQuery);
         }
         let (nonce, digest) = (request.body.nonce, request.digest());
         if self.pending.get(&nonce).is_some_and(|held| held.digest != digest) {

@@ -154,7 +154,7 @@ impl SignedResponse {
         // R7: report the lowest sequence number, because the only honest signer may be the one that
         // is furthest behind.
         let sequence = proof.iter().map(|outcome| outcome.body.sequence).min().unwrap_or_default();
-        Ok(QueryResponse { answer, sequence, ordered: false, proof })
+        Ok(QueryResponse { answer, sequence, proof })
     }
 }
 

@@ -19,8 +19,7 @@ pub struct ClientConfig {
     /// The maximum backoff after a "busy" response, so that a liar cannot postpone a request
     /// forever.
     pub busy_max_ms: u64,
-    /// How long a query waits for `f + 1` matching responses before it is repeated. A client that
-    /// may submit queries through consensus does so then, but not before six round trips.
+    /// How long a query waits for `f + 1` matching responses before it is repeated.
     pub query_patience_ms: u64,
     /// How long a lookup of a session's next nonce waits for all replicas before it settles for a
     /// quorum.

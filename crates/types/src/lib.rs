@@ -55,6 +55,7 @@ pub mod ordered;
 pub mod reminder;
 pub mod reply;
 pub mod request;
+pub mod session_end;
 pub mod status_statement;
 pub mod view_change;
 pub mod vote;

@@ -52,6 +52,11 @@ impl ResultKind {
     }
 }
 
+/// E12: the error code for a result that does not fit beside the others of its request.
+pub const REQUEST_RESULTS_FULL: &str = "answers-too-long";
+/// E12: the error code for a result that does not fit beside the others of its block.
+pub const BLOCK_RESULTS_FULL: &str = "no-room-for-answer";
+
 /// The error code and message of [`Answer::too_many_new_sessions`].
 const TOO_MANY_NEW_SESSIONS: [&str; 2] =
     ["too-many-new-sessions", "too many new sessions at once; try again in a second"];

@@ -29,8 +29,8 @@ pub struct Operation {
     /// small in memory: most have no author, and an attacker can fit a million empty 6-byte
     /// operations into one message.
     pub author: Option<Box<Author>>,
-    /// Whether this is a read-only query that goes through consensus, which makes the read
-    /// linearizable.
+    /// Must be false. It is true for an *ordered query*, which replicas refuse to order, but still
+    /// execute if they find it in a block (R14).
     pub query: bool,
     /// The operation, in the application's encoding.
     pub payload: Blob<MAX_OPERATION_BYTES>,

@@ -98,7 +98,7 @@ fn readers_are_measured_while_others_write() {
     let report = stage.json(&[&["bench"], &options[..]].concat());
     assert_eq!((&report["call"], &report["writers"]), (&"read_latest".into(), &1.into()));
     assert!(is_positive(&report["ops_per_s"]) && is_positive(&report["writes_per_s"]), "{report}");
-    assert!(is_positive(&report["latency_ms"]["p50"]) && report["ordered_reads"].is_u64(), "{report}");
+    assert!(is_positive(&report["latency_ms"]["p50"]), "{report}");
 }
 
 #[test]

@@ -161,6 +161,11 @@ fn forgiving_overdrafts_is_caught() {
 }
 
 #[test]
+fn letting_a_leader_order_queries_for_free_is_caught() {
+    is_caught_on(Bug::OrderedQueriesFree, budgets::a_liar_leads_with_ordered_queries);
+}
+
+#[test]
 fn charging_a_leader_in_full_for_its_peers_is_caught() {
     is_caught_on(Bug::LeaderPaysInFull, || budgets::liars_forward_junk(7, &[5, 6]));
 }

@@ -79,7 +79,7 @@ fn to_json(entry: &HistoryOperation) -> Value {
         Call::Put(value) => ("put", None, Some(value)),
         Call::Cas { expected, value } => ("cas", expected, value),
         Call::Delete => ("delete", None, None),
-        Call::Get => ("ordered read", None, None),
+        Call::Get => ("writer's read", None, None),
         Call::Read(how) => (how.name(), None, None),
     };
     let call = json!({"kind": kind, "key": entry.key, "expected": text(expected), "value": text(value)});

@@ -14,7 +14,7 @@ pub enum Call {
     },
     /// Removes the key.
     Delete,
-    /// Reads the key through consensus.
+    /// Reads the key with `query_latest`, from a client that also writes.
     Get,
     /// Reads the key without a block.
     Read(ReadMethod),

@@ -9,7 +9,7 @@ use crate::history::{Call, HistoryOperation, ReadMethod, Response};
 use crate::readers::Reader;
 use crate::recorder::{CertifiedRead, HistoryRecorder};
 use outvote_bench::load::{connect, loops, open_sessions, outcome};
-use outvote_client::{Client, ClientConfig, CommitteeFile, Outcome, Submission};
+use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, Outcome, Submission};
 use outvote_kv::{KvAnswer, KvOperation, KvQuery};
 use outvote_testkit::proxy::Random;
 use outvote_types::{Blob, Operation};
@@ -165,7 +165,7 @@ impl Worker {
         let (key, call) = if is_count { self.count() } else { self.next() };
         let entry = HistoryOperation { client: self.number, key, call, invoked: 0, returned: None };
         let number = self.record.invoked(entry);
-        let submission = self.client.start(vec![operation(key, call)]);
+        let submission = operation(key, call).map(|operation| self.client.start(vec![operation]));
         let flight = PendingOperation {
             client: self.client.clone(),
             record: Arc::clone(&self.record),
@@ -176,6 +176,10 @@ impl Worker {
         };
         let counts = Arc::clone(&self.counts);
         async move {
+            let Some(submission) = submission else {
+                flight.get(key).await;
+                return Ok(());
+            };
             if let (true, true, Call::Put(count)) = (flight.await_outcome(submission).await, is_count, call) {
                 counts.stored.fetch_max(count, Ordering::SeqCst);
                 flight.read_count(&counts).await;
@@ -239,6 +243,21 @@ impl PendingOperation {
         false
     }
 
+    /// Reads a key linearizably, retrying after each deadline.
+    async fn get(&self, key: u64) {
+        let answered = loop {
+            match self.client.query_latest(KvQuery::Get { key: bytes(key) }.encode()).await {
+                Ok(answered) => break answered,
+                Err(ClientError::Deadline) => {}
+                Err(error) => return self.record.problem(format!("a client failed: {error}")),
+            }
+        };
+        match KvAnswer::parse(&answered.answer).ok().and_then(|answer| back(self.call, answer)) {
+            Some(back) => self.record.returned(self.number, self.intended, back),
+            None => self.record.problem(format!("a strange answer: {:?}", answered.answer)),
+        }
+    }
+
     /// Reads the client's counter with a query that bypasses consensus. It needs `f + 1` matching
     /// responses, none older than what this client has seen.
     async fn read_count(&self, counts: &Counts) {
@@ -266,18 +285,18 @@ pub(crate) fn number(bytes: &[u8]) -> Option<u64> {
     std::str::from_utf8(bytes).ok()?.parse().ok()
 }
 
-fn operation(key: u64, call: Call) -> Operation {
+/// Returns the command for a call, or `None` for a read.
+fn operation(key: u64, call: Call) -> Option<Operation> {
     let key = bytes(key);
-    let (query, payload) = match call {
-        Call::Put(value) => (false, KvOperation::Put { key, value: bytes(value) }.encode()),
+    let command = match call {
+        Call::Put(value) => KvOperation::Put { key, value: bytes(value) },
         Call::Cas { expected, value } => {
-            let (expected, value) = (expected.map(bytes), value.map(bytes));
-            (false, KvOperation::Cas { key, expected, value }.encode())
+            KvOperation::Cas { key, expected: expected.map(bytes), value: value.map(bytes) }
         }
-        Call::Delete => (false, KvOperation::Delete { key }.encode()),
-        Call::Get | Call::Read(_) => (true, KvQuery::Get { key }.encode()),
+        Call::Delete => KvOperation::Delete { key },
+        Call::Get | Call::Read(_) => return None,
     };
-    Operation { author: None, query, payload: Blob::new(payload).unwrap_or_default() }
+    Some(Operation { author: None, query: false, payload: Blob::new(command.encode()).unwrap_or_default() })
 }
 
 /// Converts an application answer to a `Response`, or returns `None` if it does not match the call.

@@ -73,6 +73,7 @@ pub const ROWS: &[Row] = &[
     scenario("StaleSuspectsCount", "counting_stale_suspicions_is_caught"),
     scenario("DebtsLostAtRestart", "forgiving_debts_at_a_restart_is_caught"),
     scenario("OverdraftsForgiven", "forgiving_overdrafts_is_caught"),
+    scenario("OrderedQueriesFree", "letting_a_leader_order_queries_for_free_is_caught"),
     scenario("LeaderPaysInFull", "charging_a_leader_in_full_for_its_peers_is_caught"),
     scenario("ForwardersUnlimited", "ordering_whatever_a_peer_forwards_is_caught"),
     scenario("ForwardedCostNotReserved", "counting_forwarded_requests_too_late_is_caught"),

@@ -100,15 +100,14 @@ impl WrittenKeys {
         Ok(clients)
     }
 
-    /// Reads random keys until the given time. The second recorder counts the reads that had to be
-    /// ordered.
+    /// Reads random keys until the given time.
     pub(crate) async fn read(
         self,
         client: Client,
         reader: usize,
         call: ReadCall,
         until: Instant,
-        [all, ordered]: [Arc<Recorder>; 2],
+        all: Arc<Recorder>,
     ) -> Result<(), BenchError> {
         let mut drawn = reader as u64;
         while let Some(begun) = Some(Instant::now()).filter(|now| *now < until) {
@@ -127,9 +126,6 @@ impl WrittenKeys {
             }
             let now = Instant::now();
             all.committed(reader, begun, now, 1);
-            if answered.ordered {
-                ordered.committed(reader, begun, now, 1);
-            }
         }
         Ok(())
     }

@@ -51,8 +51,6 @@ pub struct ReadsReport {
     pub seconds: f64,
     /// Answers in that time, each checked against `f + 1` signatures and what was written.
     pub reads: u64,
-    /// The reads that had to be ordered through consensus.
-    pub ordered_reads: u64,
     /// Reads a second.
     pub ops_per_s: f64,
     /// From the query to the verified response.
@@ -81,12 +79,11 @@ impl ReadsReport {
         let written = format!("written     {:.0} ops/s by {writers} clients\n", self.writes_per_s);
         let text = format!(
             "{n} {mode} replicas, {readers} readers (closed loop, `{call}`), {keys} keys of {} bytes, TLS, every answer checked\n\
-             read        {reads} answers in {seconds:.1} s: {ops_per_s:.0} reads/s, {} of them ordered\n\
+             read        {reads} answers in {seconds:.1} s: {ops_per_s:.0} reads/s\n\
              latency     p50 {p50:.2} ms, p90 {p90:.2} ms, p99 {p99:.2} ms, max {max:.2} ms\n\
              {}processor   replicas {replicas:.2} s, clients {clients:.2} s: {:.1} us a read (load average {before:.1} -> {after:.1} on {cores} cores)\n\
              {}",
             self.payload_bytes,
-            self.ordered_reads,
             if *writers > 0 { &written } else { "" },
             self.cpu_us_per_op,
             describe_costs(&self.costs),
@@ -127,14 +124,13 @@ async fn measure(
     };
     let from = Instant::now() + options.warm_up;
     let until = from + options.measured;
-    let [read, ordered, written] = [(); 3].map(|()| Arc::new(Recorder::new(from, until)));
+    let [read, written] = [(); 2].map(|()| Arc::new(Recorder::new(from, until)));
     let (mut crowd, writer_count) = (LoadGenerator::default(), writers.len());
     for writer in writers {
         crowd.add(writer.run(Schedule::Closed(until), options.in_flight, Arc::clone(&written)));
     }
     for (reader, client) in clients.iter().cycle().take(plan.readers).enumerate() {
-        let recorders = [Arc::clone(&read), Arc::clone(&ordered)];
-        crowd.add(keys.read(client.clone(), reader, plan.call, until, recorders));
+        crowd.add(keys.read(client.clone(), reader, plan.call, until, Arc::clone(&read)));
     }
     work_until(from, &mut crowd, cluster, &written, &|_| progress("warming up")).await?;
     let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
@@ -158,7 +154,6 @@ async fn measure(
         writers: writer_count,
         seconds,
         reads,
-        ordered_reads: ordered.count(),
         ops_per_s: reads as f64 / seconds,
         latency_ms: read.latency(),
         writes_per_s: written.count() as f64 / seconds,

@@ -94,9 +94,7 @@ impl Replica {
 // P17, P19
 #[test]
 fn strangers_who_attack_all_replicas_at_once_add_less_than_50_mib_a_day_and_overdraw_nothing() {
-    for (bytes, fate) in
-        [(100, Fate::Rejected), (MIB, Fate::Rejected), (60_000, Fate::PutOff), (MIB, Fate::Answered)]
-    {
+    for (bytes, fate) in [(100, Fate::Rejected), (MIB, Fate::Rejected), (60_000, Fate::PutOff)] {
         let mut replicas = [(); 4].map(|()| Replica::new());
         let mut session = 0;
         for day in 0..3 {
@@ -155,7 +153,7 @@ fn held_requests_cannot_lock_out_their_predecessor_and_are_refunded() {
 fn a_success_or_the_replicas_own_key_exempts_from_the_strangers_budget() {
     let mut replica = Replica::exhausted(Account::Author);
     replica.execute(executed((1, 1), 0, Fate::Succeeded), Account::Author);
-    replica.execute(executed((2, 1), 0, Fate::Answered), Account::Author);
+    replica.execute(executed((2, 1), 0, Fate::Rejected), Account::Author);
     replica.admission.set_own_key(key(3));
     replica.successes.insert(key(4));
     let are_admitted = [1, 2, 3, 4].map(|session| replica.admits((session, 2), 100, Account::Author));
@@ -188,15 +186,14 @@ fn requests_that_pass_a_trial_and_then_fail_share_a_small_budget() {
 
 // P19
 #[test]
-fn a_query_that_is_put_off_and_then_held_still_pays_for_its_response() {
+fn a_request_that_is_put_off_and_then_held_still_pays_for_its_second_copy() {
     let mut replica = Replica::new();
     let ada = Account::named("ada");
-    let request = Candidate { has_query: true, ..candidate((1, 70), 100) };
     for fate in [Fate::PutOff, Fate::Held] {
-        replica.execute(Executed { request, ..executed((1, 70), 100, fate) }, ada);
+        replica.execute(executed((1, 70), MIB, fate), ada);
     }
-    let payer = replica.payer(&request, ada).early();
-    assert!(payer.owed_bytes(replica.debts.debt_of(payer).paid_at, AGREED) > 3 * MIB as u64);
+    let payer = replica.payer(&candidate((1, 70), MIB), ada).early();
+    assert!(payer.owed_bytes(replica.debts.debt_of(payer).paid_at, AGREED) > 9 * MIB as u64);
 }
 
 // P19
@@ -267,7 +264,7 @@ fn a_removed_user_can_send_no_large_request_and_becomes_a_stranger_after_one_rej
 #[test]
 fn an_invitation_covers_only_the_commands_that_carry_it() {
     let mut replica = Replica::exhausted(Account::Stranger);
-    assert!(replica.passes((1, 1), 100, Account::named("invitation"), Fate::Answered));
+    assert!(replica.passes((1, 1), 100, Account::named("invitation"), Fate::Rejected));
     assert!(replica.admits((1, 2), 100, Account::named("invitation")));
     assert!(!replica.admits((1, 3), 100, Account::Stranger));
 }
@@ -311,7 +308,7 @@ fn a_nearly_full_disk_admits_deletions_and_a_few_writes_that_block_them() {
     let ada = Account::named("ada");
     replica.admission.set_disk_nearly_full(true);
     assert!(!replica.admits((1, 1), 100, ada));
-    let deletion = Standing { account: ada, only_reads_or_deletes: true, ..Standing::default() };
+    let deletion = Standing { account: ada, only_deletes: true, ..Standing::default() };
     assert_eq!(replica.admission.on_verified(NOW, 0, &candidate((1, 60), 100), Some(deletion)), Ok(()));
     assert!(!replica.admits((1, 61), 100, ada));
     assert_eq!((1..60).filter(|nonce| replica.admits((1, *nonce), MIB, ada)).count(), 3);
@@ -319,38 +316,23 @@ fn a_nearly_full_disk_admits_deletions_and_a_few_writes_that_block_them() {
     assert!(replica.admits((1, 61), 100, ada));
 }
 
-// D29
 #[test]
-fn a_nearly_full_disk_limits_the_ordered_queries_that_are_otherwise_free() {
+fn an_accounts_early_requests_are_limited_too() {
     let mut replica = Replica::new();
-    replica.admission.set_disk_nearly_full(true);
-    let is_answered = |session: &usize| {
-        let query = Candidate { has_query: true, ..candidate((*session, 1), 100) };
-        let standing = Standing { only_reads_or_deletes: true, ..Standing::default() };
-        let is_admitted = replica.admission.on_verified(NOW, 0, &query, Some(standing)).is_ok();
-        replica.execute(executed((*session, 1), MIB, Fate::Answered), Account::Author);
-        is_admitted
-    };
-    assert_eq!((0..100).take_while(is_answered).count(), 3);
+    let link = Account::named("link");
+    let stored = (0..100).filter(|session| replica.passes((*session, 2), MIB, link, Fate::PutOff));
+    assert_eq!(stored.count(), 22);
+    assert!(replica.admits((100, 2), MIB, Account::named("ada")));
 }
 
+// R14
 #[test]
-fn an_accounts_early_requests_and_ordered_queries_are_limited_too() {
-    for (nonce, fate) in [(2, Fate::PutOff), (1, Fate::Answered)] {
-        let mut replica = Replica::new();
-        let link = Account::named("link");
-        let stored = (0..100).filter(|session| replica.passes((*session, nonce), MIB, link, fate));
-        assert_eq!(stored.count(), 22, "{fate:?}");
-        assert!(replica.admits((100, nonce), MIB, Account::named("ada")));
+fn no_account_may_send_an_ordered_query() {
+    let mut replica = Replica::new();
+    let query = Candidate { has_query: true, ..candidate((1, 1), 100) };
+    for account in [Account::named("ada"), Account::Author, Account::Stranger] {
+        assert!(!replica.admits_request(&query, account) && replica.admits((1, 1), 100, account));
     }
-}
-
-#[test]
-fn the_largest_responses_to_an_accounts_pending_queries_fit_into_its_budget() {
-    let mut replica = Replica::new();
-    let query = |session| Candidate { has_query: true, ..candidate((session, 1), 100) };
-    let admitted = (0..100).filter(|session| replica.admits_request(&query(*session), Account::named("ada")));
-    assert_eq!(admitted.count(), 21);
 }
 
 #[test]

@@ -38,7 +38,7 @@ pub(crate) fn signed((session, nonce): Name) -> (PublicKey, Nonce, Signature) {
 
 pub(crate) fn raw(name: Name) -> RawRequest {
     let (session, nonce, signature) = signed(name);
-    RawRequest { session, nonce, has_query: false, operations: 1, bytes: signature.0.to_vec() }
+    RawRequest { session, nonce, operations: 1, bytes: signature.0.to_vec() }
 }
 
 pub(crate) fn candidate((session, nonce): Name, bytes: usize) -> Candidate {

@@ -42,7 +42,7 @@ pub(crate) fn turns(admission: &mut Admission, after_us: u64) -> Vec<Name> {
     admission.poll(NOW.plus(after_us)).values().flat_map(|turn| &turn.requests).map(name_of).collect()
 }
 
-// B4, R14
+// B4
 #[test]
 fn a_message_is_split_exactly_as_it_was_encoded() {
     let author = Some(Box::new(Author { key: key(2), signature: Signature([3; 64]) }));
@@ -56,12 +56,8 @@ fn a_message_is_split_exactly_as_it_was_encoded() {
     let requests = [nested::hashed(body(command.clone())), Hashed::new(body(query))]
         .map(|body| Request { body, signature: Signature([1; 64]) });
     let message = encode(&ToReplica::Submit(BoundedVec::truncated(requests.to_vec())));
-    let expected = [0, 1].map(|index| RawRequest {
-        has_query: index == 1,
-        operations: 2,
-        bytes: encode(&requests[index]),
-        ..raw((1, 300))
-    });
+    let expected =
+        [0, 1].map(|index| RawRequest { operations: 2, bytes: encode(&requests[index]), ..raw((1, 300)) });
     assert_eq!(RawRequest::split(&message).unwrap(), expected);
     assert!((0..message.len()).all(|length| RawRequest::split(&message[..length]).is_none()));
     assert!(RawRequest::split(&[message, vec![0]].concat()).is_none());
@@ -81,15 +77,14 @@ fn a_committed_copy_is_dropped_and_an_ignored_one_is_released_on_time() {
     assert!(admission.is_idle(1) && admission.wake_at().is_none());
 }
 
-// P9, P16, R14, R16
+// P9, P16, R16
 #[test]
 fn copies_that_must_be_verified_are_not_held_and_a_new_leader_holds_nothing() {
     let mut admission = follower();
-    admission.on_requests(NOW, 1, vec![RawRequest { has_query: true, ..raw((1, 2)) }], true);
     admission.on_requests(NOW, 2, vec![raw((2, 2))], false);
     admission.on_requests(NOW, 3, vec![raw((9, 2))], true);
     send(&mut admission, 4, [1, 3, 2]);
-    assert_eq!(turns(&mut admission, 0), [(1, 2), (2, 2), (9, 2), (4, 1)]);
+    assert_eq!(turns(&mut admission, 0), [(2, 2), (9, 2), (4, 1)]);
     admission.on_load(Load::default());
     assert_eq!(turns(&mut admission, 0), [(4, 2), (4, 3)]);
 }

@@ -176,25 +176,20 @@ async fn over_a_slow_link(mut file: CommitteeFile, hers: &[ChatQuestion], asked:
         *address = proxy.address().to_string();
         proxies.push(proxy);
     }
-    // Only a client with an identity could send a query through consensus.
     let identity = Arc::new(KeyPair::generate().unwrap());
     let owner = Client::builder(file.clone()).identity(identity).connect().await.unwrap();
     assert!(found_in(&responses(&owner, hers).await).contains(&CLOSED));
     of_client_ports(file, asked).await
 }
 
-/// The responses of the client ports, also to ordered queries, and then all blocks and their
-/// receipts.
+/// The responses of the client ports, and then all blocks and their receipts.
 async fn of_client_ports(committee: CommitteeFile, asked: &[ChatQuestion]) -> Vec<u8> {
     let identity = Arc::new(KeyPair::generate().unwrap());
     let client = Client::builder(committee).identity(identity).connect().await.unwrap();
-    let (mut told, mut ordered) = (responses(&client, asked).await, Vec::new());
-    for query in asked {
-        ordered.push(Operation { author: None, query: true, payload: Blob::new(query.encode()).unwrap() });
-    }
-    let name = Blob::new(ChatOperation::Register { name: GUEST.into() }.encode()).unwrap();
-    ordered.push(Operation { author: None, query: false, payload: name });
-    let (count, _submission) = (ordered.len(), client.start(ordered));
+    let mut told = responses(&client, asked).await;
+    let payload = Blob::new(ChatOperation::Register { name: GUEST.into() }.encode()).unwrap();
+    let count = asked.len() + 1;
+    let _submission = client.start(vec![Operation { author: None, query: false, payload }; count]);
     let (mut blocks, mut receipts) = (client.follow(Sequence(1)).await.unwrap(), tokio::task::JoinSet::new());
     for sequence in (1..).map(Sequence) {
         let block = tokio::time::timeout(PATIENCE, blocks.next()).await.unwrap().unwrap().unwrap();

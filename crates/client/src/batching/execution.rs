@@ -48,12 +48,11 @@ impl Client {
     /// commands are executed in the order of these calls, even if the leader lies or is replaced.
     /// There is no order between commands and concurrent calls to `submit` or `start`.
     ///
-    /// The order has one exception. Results longer than 256 bytes may total 1 MiB per request and
-    /// 16 MiB per block. If a command's result does not fit, the command has no effect and the
-    /// client sends it again, so commands that were issued later may be executed first. If long
-    /// results are possible and the order matters, await each command before issuing the next.
-    /// After 16 retries, the result is the rejection `answers-too-long` or `no-room-for-answer`.
-    /// Block streams show each rejected attempt.
+    /// Results longer than 256 bytes may total 1 MiB per request and 16 MiB per block. A command
+    /// whose result does not fit has no effect. The client sends it again, up to 16 times, unless a
+    /// later command has already been sent. Otherwise, the result is the rejection
+    /// `answers-too-long` or `no-room-for-answer`, and you may issue the command again. Block
+    /// streams show each rejected attempt.
     ///
     /// # Cancellation and memory
     /// Dropping the future removes the command if it has not been sent yet. Otherwise it is still

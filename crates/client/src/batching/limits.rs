@@ -1,5 +1,6 @@
 //! Limits the size of a session's batches and the number of its commands in flight.
 
+use outvote_types::Nonce;
 use outvote_types::limits::MAX_ANSWER_BYTES;
 
 /// The maximum number of commands in a batch. At this size the signature is a negligible part of
@@ -27,6 +28,8 @@ pub(super) struct Load {
     commands: usize,
     /// The expected size of one result. It rises immediately and at most halves with each batch.
     result_bytes: usize,
+    /// The nonce of the batch that was sent last.
+    newest: Nonce,
 }
 
 impl Load {
@@ -46,9 +49,20 @@ impl Load {
         per_batch.min((RESULT_BYTES_IN_FLIGHT / result_bytes).saturating_sub(self.commands))
     }
 
-    pub(super) const fn on_sent(&mut self, commands: usize) {
+    pub(super) const fn on_sent(&mut self, nonce: Nonce, commands: usize) {
+        self.newest = nonce;
         self.batches += 1;
         self.commands += commands;
+    }
+
+    /// Returns true if no batch was sent after the one with this nonce.
+    pub(super) fn is_newest(&self, nonce: Nonce) -> bool {
+        nonce == self.newest
+    }
+
+    /// Records that a result did not fit. Its size is unknown, so the next commands travel alone.
+    pub(super) const fn on_overflow(&mut self) {
+        self.result_bytes = MAX_ANSWER_BYTES;
     }
 
     pub(super) const fn on_finished(&mut self, commands: usize) {

@@ -5,18 +5,13 @@ use crate::batching::outcome::{BatchError, Executed};
 use crate::batching::queue::{Caller, CommandQueues};
 use crate::error::ClientError;
 use outvote_session::{BatchResults, Outcome, Pool, RequestId};
+use outvote_types::reply::{BLOCK_RESULTS_FULL, REQUEST_RESULTS_FULL};
 use outvote_types::{Answer, Instant, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The codes and messages with which replicas reject a command because other results have used up
-/// the result budget of its request or its block (E12). Both are replicated, so they never change.
-/// The message is compared too, because an application may use the same code for a final rejection.
-const BUDGET_REJECTIONS: [[&str; 2]; 2] = [
-    ["answers-too-long", "the answers to one request may have 1 MiB together: split the request"],
-    ["no-room-for-answer", "other answers take the room of this block: ask again with a new request"],
-];
-/// How often such a command is sent again before its caller receives the rejection.
+/// How often a command whose result did not fit (E12) is sent again before its caller receives the
+/// rejection.
 const MAX_RESENDS: u8 = 16;
 
 /// The batches of all sessions of a client.
@@ -79,7 +74,7 @@ impl Batches {
             }
             match pool.submit_batch(now, session, taken.operations) {
                 Ok(request_id) => {
-                    load.on_sent(taken.callers.len());
+                    load.on_sent(request_id.nonce, taken.callers.len());
                     self.in_flight.insert(request_id, taken.callers);
                 }
                 Err(error) => report(taken.callers, &BatchError::Client(error.into())),
@@ -93,10 +88,21 @@ impl Batches {
     /// Delivers each command's result to its caller.
     pub(crate) fn on_executed(&mut self, batch: BatchResults) {
         let BatchResults { request_id, request, sequence, position, answers } = batch;
-        let (mut count, mut bytes) = (0, 0);
-        for ((caller, answer), index) in self.finish(request_id).into_iter().zip(answers).zip(0u32..) {
-            if is_answer_budget_exceeded(&answer)
-                && caller.resends < MAX_RESENDS
+        let callers = self.finish(request_id);
+        // A command may be sent again only if no later one has run or is on its way, because it
+        // would otherwise be overtaken.
+        let is_newest =
+            self.loads.get(&request_id.session).is_some_and(|load| load.is_newest(request_id.nonce));
+        let is_resendable = |(caller, answer): &(&Caller, &Answer)| {
+            is_newest && has_no_room(answer) && caller.resends < MAX_RESENDS
+        };
+        let resent_from =
+            callers.len() - callers.iter().zip(&answers).rev().take_while(is_resendable).count();
+        let has_overflowed = answers.iter().any(has_no_room);
+        let mut count = 0;
+        let mut bytes = 0;
+        for ((caller, answer), index) in callers.into_iter().zip(answers).zip(0u32..) {
+            if index as usize >= resent_from
                 && !caller.reply.is_closed()
                 && let Some(operation) = request.body.operations.get(index as usize)
             {
@@ -114,6 +120,9 @@ impl Batches {
         }
         if let Some(load) = self.loads.get_mut(&request_id.session) {
             load.on_results(count, bytes);
+            if has_overflowed {
+                load.on_overflow();
+            }
         }
     }
 
@@ -168,8 +177,9 @@ impl Drop for Batches {
     }
 }
 
-fn is_answer_budget_exceeded(answer: &Answer) -> bool {
-    matches!(answer, Answer::Refused { code, message } if BUDGET_REJECTIONS.contains(&[code.as_str(), message.as_str()]))
+/// E12: returns true if other results have used up the space of the command's request or block.
+fn has_no_room(answer: &Answer) -> bool {
+    matches!(answer, Answer::Refused { code, .. } if code == REQUEST_RESULTS_FULL || code == BLOCK_RESULTS_FULL)
 }
 
 fn report(callers: Vec<Caller>, error: &BatchError) {

@@ -70,7 +70,7 @@ async fn a_lying_replica_changes_neither_responses_nor_nonces() {
     assert_eq!(finished.ticket.nonce, Nonce(4), "a later life of the same key goes on where it stood");
     let answered = again.query_stale(b"what is true?".to_vec()).await.unwrap();
     assert_eq!(answered.answer, answer("the truth"));
-    assert!(answered.sequence >= Sequence(4) && !answered.ordered);
+    assert!(answered.sequence >= Sequence(4));
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 
 use outvote_types::Answer;
 use outvote_types::limits::MAX_ANSWER_BYTES;
+use outvote_types::reply::{BLOCK_RESULTS_FULL, REQUEST_RESULTS_FULL};
 
 /// Results up to this size are always allowed and are not counted. Storing an operation takes about
 /// this much in any case.
@@ -63,13 +64,13 @@ impl AnswerBudget {
         }
         if bytes > self.request {
             return Answer::refused(
-                "answers-too-long",
+                REQUEST_RESULTS_FULL,
                 "the answers to one request may have 1 MiB together: split the request",
             );
         }
         if bytes > self.block.saturating_sub(self.kept) {
             return Answer::refused(
-                "no-room-for-answer",
+                BLOCK_RESULTS_FULL,
                 "other answers take the room of this block: ask again with a new request",
             );
         }

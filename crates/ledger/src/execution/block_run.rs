@@ -12,7 +12,7 @@ use outvote_application::{Application, Context};
 use outvote_types::limits::MAX_VALUE_BYTES;
 use outvote_types::{
     Answer, Blob, Digest, Nonce, Operation, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,
-    SequenceOffset, WallTime, encode,
+    SequenceOffset, WallTime, encode, session_end,
 };
 use std::any::Any;
 use std::cell::Cell;
@@ -75,6 +75,7 @@ impl BlockRun<'_> {
             }
             Disposition::NonceReused => self.nonce_reused(body, request),
             Disposition::TooFar => self.too_far(body, request),
+            Disposition::BadNonce if session_end::is_end(body) => self.end_session(cached, body, request)?,
             Disposition::BadNonce => {
                 let answer = Answer::refused("bad-nonce", "nonces are 1 to 2^64 - 2");
                 self.answer_all(body, request, ResultKind::Refused, &answer);
@@ -136,6 +137,23 @@ impl BlockRun<'_> {
         Sessions(self.store).hold(&body.session, &mut cached.session, &held)?;
         cached.mark_changed();
         self.answer_all(body, request, ResultKind::Held, &waiting);
+        Ok(())
+    }
+
+    /// E29: ends the session, whichever of its requests are still missing.
+    fn end_session(
+        &mut self,
+        cached: &mut CachedSession,
+        body: &RequestBody,
+        request: Digest,
+    ) -> Result<(), ExecutionError> {
+        if cached.is_new() && !Sessions(self.store).admit(self.time)? {
+            self.refuse_new_session(body, request);
+            return Ok(());
+        }
+        Sessions(self.store).end(&body.session, &mut cached.session)?;
+        cached.mark_changed();
+        self.answer_all(body, request, ResultKind::Refused, &session_end::result());
         Ok(())
     }
 

@@ -6,7 +6,9 @@ use borsh::io::{ErrorKind, Read, Result as IoResult, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::limits::NONCE_WINDOW;
-use outvote_types::{Digest, Nonce, PublicKey, RequestBody, Sequence, WallTime, decode, encode, merkle};
+use outvote_types::{
+    Digest, Nonce, PublicKey, RequestBody, Sequence, WallTime, decode, encode, merkle, session_end,
+};
 use std::collections::VecDeque;
 
 /// Maximum total size in bytes of one session's held requests.
@@ -306,6 +308,17 @@ impl Sessions<'_> {
         shared.held_bytes = shared.held_bytes.saturating_add(bytes);
         self.save_shared(&shared)?;
         self.0.write(&layout::held(key, held.body.nonce), Some(encoded.into())).map_err(Some)
+    }
+
+    /// E29: deletes the session's held requests, and uses up all of its nonces.
+    pub(crate) fn end(&mut self, key: &PublicKey, session: &mut Session) -> Result<(), SessionError> {
+        for _ in 0..NONCE_WINDOW {
+            session.next = session.next.next();
+            self.release(key, session)?;
+        }
+        session.next = session_end::NONCE;
+        session.executed.clear();
+        Ok(())
     }
 
     /// Removes and returns the held request with the session's next nonce, if there is one.

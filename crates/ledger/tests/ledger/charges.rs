@@ -92,3 +92,21 @@ fn a_forwarder_pays_for_one_copy_of_a_request_and_the_leader_for_all() {
     assert!((295..300).contains(&(leading - before)), "{leading} after {before}");
     assert_eq!(forwarding, 30);
 }
+
+// R14
+#[test]
+fn a_leader_pays_for_ordered_queries_behind_a_command_and_in_advance_for_held_ones() {
+    const VALUE_BYTES: u64 = 60_000;
+    let mut chain = Chain::new();
+    let mut node = Node::start(&MemoryBackend::default());
+    let mut owed_after = |nonce, operations: &[&str]| {
+        node.run(&mut chain, vec![request(1, nonce, operations)]);
+        node.debts.leading_bytes(MEMBER, chain.time)
+    };
+    assert_eq!(owed_after(1, &[&format!("put long {}", "x".repeat(VALUE_BYTES as usize))]), 0);
+    let first = owed_after(2, &["put a 1", "get long", "get long"]);
+    assert!(first > 6 * VALUE_BYTES, "{first}");
+    let held = owed_after(4, &["put a 3", "get long"]);
+    assert!(held > first + (3 << 20), "{held}");
+    assert!(owed_after(3, &["put a 2"]) <= held, "the leader that releases a query has not proposed it");
+}

@@ -5,7 +5,10 @@ use outvote_ledger::execution::session::{
     MAX_HELD_BYTES_PER_SESSION, NEW_SESSIONS_BURST, NEW_SESSIONS_PER_SECOND,
 };
 use outvote_types::ResultKind::{Applied, Duplicate, Held, NonceReused, Refused, TooFar};
-use outvote_types::{Author, BoundedVec, Hashed, Nonce, PublicKey, RequestBody, Sequence, Signature, merkle};
+use outvote_types::{
+    Author, BoundedVec, Hashed, Nonce, PublicKey, Request, RequestBody, Sequence, Signature, merkle,
+    session_end,
+};
 
 #[test]
 fn requests_in_order_are_applied() {
@@ -262,4 +265,30 @@ fn blocks_with_extreme_timestamps_execute_identically_everywhere() {
         bench.executor.state_digest()
     };
     assert_eq!(run(), run());
+}
+
+// E29
+#[test]
+fn no_request_of_an_ended_session_is_executed() {
+    let end =
+        |name| Request { body: session_end::request(client(name)).into(), signature: Signature::default() };
+    let mut bench = Bench::new();
+    let early = vec![request(1, 1, &["put a 1"]), request(1, 3, &["put a 3"]), request(1, 66, &["put a 66"])];
+    assert_eq!(bench.kinds(early), [Applied, Held, Held]);
+    // The second session has not begun, and the first one is ended twice.
+    let ended = bench.run(vec![end(1), end(2), end(1)]);
+    assert!(ended.results.iter().all(|result| result.answer == session_end::result()));
+    assert_eq!(bench.executor.session(&client(1)).unwrap().held, 0);
+    let late = [(1, 2), (1, 3), (1, 67), (2, 1)].map(|(name, nonce)| request(name, nonce, &["put a late"]));
+    assert_eq!(bench.kinds(late.to_vec()), [Duplicate; 4]);
+    assert_eq!(bench.get("a").as_deref(), Some("1"));
+}
+
+// E29
+#[test]
+fn neither_the_highest_nonce_nor_the_bytes_alone_end_a_session() {
+    let mut bench = Bench::new();
+    let halves = vec![request(1, u64::MAX, &["put a 0"]), request(1, 1, &["outvote/end-of-session/1"])];
+    assert_eq!(code(&bench.run(halves).results[0].answer), "bad-nonce");
+    assert_eq!(bench.kinds(vec![request(1, 2, &["put a 2"])]), [Applied]);
 }

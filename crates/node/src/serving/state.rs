@@ -1,7 +1,7 @@
 //! The state shared by all threads and tasks that serve clients.
 
 use super::clients::{
-    ConnectionId, PendingReplies, ProvenKeys, QueryBudget, QuerySenders, RecentRequests, STANDING_BYTES_MAX,
+    ConnectionId, PendingReplies, ProvenKeys, QueryBudget, RecentRequests, STANDING_BYTES_MAX,
     SharedAdmission, SubscriberCount,
 };
 use super::forwarding::ForwardedMessages;
@@ -44,8 +44,6 @@ pub(crate) struct ServingState {
     pub(crate) activity: Arc<Activity>,
     /// The recently executed requests.
     pub(crate) recent_requests: RecentRequests,
-    /// The connections that may get the responses to ordered queries.
-    pub(crate) query_senders: QuerySenders,
     /// The keys and requests that each connection has proven.
     pub(crate) proven_keys: ProvenKeys,
     /// The queries that clients watch.
@@ -89,7 +87,6 @@ impl ServingState {
             standing_budget: Budget::new(STANDING_BYTES_MAX),
             activity: Arc::default(),
             recent_requests: RecentRequests::default(),
-            query_senders: QuerySenders::default(),
             proven_keys: ProvenKeys::default(),
             watches: Arc::default(),
             listeners: SubscriberCount::default(),

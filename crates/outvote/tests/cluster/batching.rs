@@ -138,12 +138,10 @@ async fn each_rejected_command_gets_its_own_reason(client: &Client) {
     assert!(last_index > 0, "no request carried several rejected commands");
 }
 
-async fn an_applications_rejection_is_final_whatever_its_code(client: &Client) {
+async fn an_applications_rejection_reaches_its_caller_whatever_its_code(client: &Client) {
     for code in ["answers-too-long", "no-room-for-answer"] {
-        let nonce = client.next_nonce().await.unwrap();
         let executed = result(client.execute(format!("code {code}"))).await;
         assert_eq!(executed.answer, Answer::refused(code, "the application's own reason"));
-        assert_eq!(executed.request_id.nonce, nonce, "the command was sent again");
     }
 }
 
@@ -166,17 +164,53 @@ async fn bad_commands_do_not_affect_their_neighbours(client: &Client) {
 }
 
 async fn long_results_do_not_affect_their_neighbours(client: &Client) {
-    let before = next_count(client).await;
+    let mut last = next_count(client).await;
     // These commands occupy the driver, so that the long ones are queued together.
     let mut issued = issue(client, "short", 100);
     issued.extend(issue(client, "long", 4));
     issued.extend(issue(client, "after", 4));
-    let mut counts = Vec::new();
     for (command, execution) in issued {
-        counts.push(count_for(&command, &result(execution).await));
+        let executed = result(execution).await;
+        if matches!(&executed.answer, Answer::Refused { code, .. } if code == "answers-too-long") {
+            assert!(command.starts_with("long"), "{command}");
+        } else {
+            last += 1;
+            assert_eq!(count_for(&command, &executed), last, "{command} ran out of order");
+        }
     }
-    counts.sort_unstable();
-    assert_eq!(counts, (before + 1..=before + 108).collect::<Vec<_>>());
+}
+
+// E12: on a single thread, commands that are issued together always share a request.
+#[tokio::test]
+async fn a_command_whose_result_does_not_fit_is_resent_only_if_nothing_has_overtaken_it() {
+    let cluster = Cluster::of(1).mode(outvote::Mode::Federated).start(|| Echo).await.unwrap();
+    let client = cluster.client().await.unwrap();
+    expect_in_order(issue(&client, "long", 4), 0).await;
+
+    let client = cluster.client().await.unwrap();
+    let [first, second, third] = ["long 1", "long 2", "after"].map(|command| client.execute(command));
+    assert_eq!(count_for("long 1", &result(first).await), 5);
+    assert!(
+        matches!(result(second).await.answer, Answer::Refused { code, .. } if code == "answers-too-long")
+    );
+    assert_eq!(count_for("after", &result(third).await), 6);
+    assert_eq!(next_count(&client).await, 7, "the rejected command must not run later");
+    cluster.stop().await;
+}
+
+// E29
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_request_ends_a_session_and_may_be_repeated() {
+    let cluster = Cluster::of(4).start(|| Echo).await.unwrap();
+    let key = new_key();
+    assert_eq!(next_count(&client_with(&cluster, &key, ClientConfig::default()).await).await, 1);
+    let other = cluster.client().await.unwrap();
+    for signer in [key.clone(), key.clone(), new_key()] {
+        other.end_session(signer).await.unwrap();
+    }
+    assert_eq!(other.open(key, None).await.unwrap().next_nonce().await, Ok(Nonce(u64::MAX)));
+    assert_eq!(next_count(&other).await, 2, "the application has seen none of this");
+    cluster.stop().await;
 }
 
 async fn errors_name_their_cause(cluster: &Cluster) {
@@ -216,7 +250,7 @@ async fn commands_are_batched_in_order_and_do_not_affect_each_other() {
     commands_share_requests_and_have_their_own_receipts(&client).await;
     concurrent_tasks_keep_their_own_order(&client).await;
     each_rejected_command_gets_its_own_reason(&client).await;
-    an_applications_rejection_is_final_whatever_its_code(&client).await;
+    an_applications_rejection_reaches_its_caller_whatever_its_code(&client).await;
     long_results_do_not_affect_their_neighbours(&client).await;
     // A new client has seen no long results, so only the commands' size limits its batches.
     bad_commands_do_not_affect_their_neighbours(&cluster.client().await.unwrap()).await;

@@ -31,9 +31,8 @@ fn domain(cluster: &Cluster) -> Domain {
 }
 
 async fn connect(file: &CommitteeFile, key: &Arc<KeyPair>) -> TypedClient<Messenger> {
-    // Such a client would order every slow query that names no caller.
-    let tunables = ClientConfig { deadline_ms: 60_000, query_patience_ms: 1, ..ClientConfig::default() };
-    let builder = Client::builder(file.clone()).follow_changes(false).tunables(tunables).order_queries(true);
+    let tunables = ClientConfig { deadline_ms: 60_000, ..ClientConfig::default() };
+    let builder = Client::builder(file.clone()).follow_changes(false).tunables(tunables);
     builder.connect_timeout(PATIENCE).identity(key.clone()).connect().await.unwrap().typed()
 }
 
@@ -145,7 +144,6 @@ async fn a_stranger_learns_nothing(delay: Duration) {
         ProvenResponse::verify_as::<Messenger>(committee, caller, &Query::With(a), proven.proof.clone())
     };
     assert_eq!((verify(b).is_ok(), verify(a).is_ok()), (true, false), "the proof names its caller");
-    assert_eq!(ben.untyped().next_nonce().await, Ok(Nonce(1)), "a caller's query is never ordered");
 
     let executed = cluster.handle(FIRST).unwrap().last_executed();
     until("the replica has the blocks", || *executed.borrow() >= proven.sequence).await;

@@ -1,24 +1,30 @@
-//! Tests that no client sees another client's queries or their responses, also on a slow link.
+//! Tests that replicas refuse new ordered queries, and replay stored ones without revealing them.
 
-use crate::support::{PATIENCE, settled, until};
+use crate::damage::{REPLICAS_RECORD, log_of};
+use crate::support::{PATIENCE, until};
 use crate::wire::{connect_to, receive, say};
 use outvote::application::Logic;
-use outvote::client::{ClientConfig, Outcome};
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Nonce, Operation, Sequence};
 use outvote::{
-    Answer, Application, Client, Cluster, CommitteeFile, Context, KeyPair, StateReader, StateWriter,
+    Answer, Application, Cluster, CommitteeFile, Context, KeyPair, Mode, NodeDir, StateReader, StateWriter,
 };
-use outvote_crypto::sign_request;
+use outvote_crypto::{sign_body, sign_request};
+use outvote_storage::LogEntry;
 use outvote_transport::FrameReader;
-use outvote_types::client::Bundle;
-use outvote_types::{BoundedVec, Domain, RequestBody, ToClient, ToReplica, encode};
+use outvote_types::{
+    Batch, Block, BoundedVec, Certificate, Domain, Hashed, Header, Phase, Request, RequestBody, ToClient,
+    ToReplica, Vote, decode, encode, merkle,
+};
 use std::sync::Arc;
 use std::time::Duration;
 
 const PASSWORD: &[u8] = b"the password";
 const SECRET: &[u8] = b"the whole conversation";
 const FIRST: ReplicaId = ReplicaId(0);
+/// The first bytes of two kinds of records in the log.
+const BLOCK_RECORD: u8 = 2;
+const CERTIFICATE_RECORD: u8 = 3;
 
 /// Reveals a secret to those who know the password. It does not ask for any concealment.
 struct Vault;
@@ -41,8 +47,11 @@ impl Application for Vault {
     }
 }
 
-fn operation(payload: &[u8], query: bool) -> Operation {
-    Operation { author: None, query, payload: Blob::new(payload.to_vec()).unwrap() }
+fn ordered_query(cluster: &Cluster, key: &KeyPair, nonce: u64) -> Request {
+    let query = Operation { author: None, query: true, payload: Blob::new(PASSWORD.to_vec()).unwrap() };
+    let operations = BoundedVec::truncated(vec![query]);
+    let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations };
+    sign_request(key, &Domain::clients(&cluster.committee().committee.cluster_id()), body)
 }
 
 /// Returns a committee file whose addresses delay the traffic in both directions.
@@ -65,27 +74,44 @@ async fn listen(reader: &mut FrameReader, is_last: impl Fn(&ToClient) -> bool) {
     }
 }
 
-/// Sends a query through consensus, as clients of earlier releases do on a slow link. It arrives
-/// ahead of its turn, so it is held first. Returns its block and the last block.
-async fn order_a_query(cluster: &Cluster, client: &Client, key: &KeyPair) -> (Sequence, Sequence) {
-    let domain = Domain::clients(&cluster.committee().committee.cluster_id());
-    let start = |nonce, operation| {
-        let operations = BoundedVec::truncated(vec![operation]);
-        let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations };
-        client.start_signed(sign_request(key, &domain, body))
+/// Appends a committed block to the log of a cluster's only replica, which must be stopped.
+fn store_block(home: &NodeDir, request: Request) -> Sequence {
+    let key = home.keys().unwrap().consensus;
+    let domain = home.load_committee().unwrap().committee.domain();
+    let mut log = log_of(home);
+    let headers = log.records().filter_map(|entry| match entry.unwrap() {
+        LogEntry::Record(stored) if stored.kind == REPLICAS_RECORD => {
+            match decode::<(u8, Block)>(&stored.payload) {
+                Ok((BLOCK_RECORD, block)) => Some(block.header.body),
+                _ => None,
+            }
+        }
+        _ => None,
+    });
+    let parent = headers.max_by_key(|header| header.sequence).unwrap();
+    let sequence = parent.sequence.next();
+    let requests = BoundedVec::truncated(vec![request]);
+    let batch = Hashed::new(Batch { author: FIRST, lane_sequence: sequence.0, requests });
+    let header = Header {
+        sequence,
+        parent: parent.id(),
+        time: parent.time.next(),
+        batches: BoundedVec::truncated(vec![batch.reference()]),
+        payload_root: merkle::root(&batch.payload_leaves()),
+        new_view_digest: None,
+        ..parent
     };
-    let executed = cluster.handle(FIRST).unwrap().last_executed();
-    let before = *executed.borrow();
-    let early = start(2, operation(PASSWORD, true));
-    until("the query is held", || *executed.borrow() > before).await;
-    let mut blocks = Vec::new();
-    for (nonce, submission) in [(1, start(1, operation(PASSWORD, true))), (2, early)] {
-        let finished = settled(client, submission.finished().await.unwrap()).await;
-        let Outcome::Committed(done) = finished.outcome else { panic!("request {nonce}: {finished:?}") };
-        assert_eq!(done.answer(), Some(&Answer::done(SECRET.to_vec())), "its sender gets the response");
-        blocks.push(done.sequence);
+    let vote = Vote { phase: Phase::Commit, view: header.view, sequence, id: header.id(), replica: FIRST };
+    let votes = BoundedVec::truncated(vec![(FIRST, sign_body(&key, &domain, vote).signature)]);
+    let certificate = Certificate { phase: vote.phase, view: vote.view, sequence, id: vote.id, votes };
+    let block =
+        Block { header: sign_body(&key, &domain, header), batches: BoundedVec::truncated(vec![batch]) };
+    for record in [encode(&(BLOCK_RECORD, block)), encode(&(CERTIFICATE_RECORD, certificate))] {
+        log.append(REPLICAS_RECORD, &record).unwrap();
     }
-    (blocks[0], client.execute("public").await.unwrap().sequence)
+    log.sync().unwrap();
+    log.seal().unwrap();
+    sequence
 }
 
 /// Asks one replica for the session's queries in every way that the protocol offers.
@@ -110,34 +136,31 @@ async fn pry(cluster: &Cluster, key: &KeyPair, (sequence, last): (Sequence, Sequ
     .await;
 }
 
-// R7, R14
-async fn queries_stay_private(delay: Duration) {
-    let mut cluster = Cluster::of(4).checkpoint_interval(2).start(|| Vault).await.unwrap();
-    let file = behind_delay(&cluster, delay).await;
+// R14
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_ordered_query_is_refused_and_stored_ones_are_replayed_in_private() {
+    let mut cluster =
+        Cluster::of(1).mode(Mode::Federated).checkpoint_interval(8).start(|| Vault).await.unwrap();
     let key = Arc::new(KeyPair::generate().unwrap());
-    let (mut watcher, mut writer) = connect_to(&cluster, FIRST).await;
-    assert!(say(&mut writer, &ToReplica::Watch(BoundedVec::truncated(vec![key.public_key()]))).await);
+    let (mut reader, mut writer) = connect_to(&cluster, FIRST).await;
+    let requests = BoundedVec::truncated(vec![ordered_query(&cluster, &key, 1)]);
+    assert!(say(&mut writer, &ToReplica::Submit(requests)).await);
+    listen(&mut reader, |message| matches!(message, ToClient::Busy { retry_after_ms: u32::MAX, .. })).await;
+    cluster.client().await.unwrap().execute("first").await.unwrap();
 
-    let tunables = ClientConfig { deadline_ms: 30_000, query_patience_ms: 1, ..ClientConfig::default() };
-    let builder = Client::builder(file).follow_changes(false).tunables(tunables).connect_timeout(PATIENCE);
-    let client = builder.identity(key.clone()).connect().await.unwrap();
-    let answered = client.query_latest(PASSWORD).await.unwrap();
-    assert_eq!((answered.answer, answered.ordered), (Answer::done(SECRET.to_vec()), false));
-    assert_eq!(client.next_nonce().await, Ok(Nonce(1)), "a read is no write");
-
-    // Let the first leader's empty block pass.
+    // The log gets two ordered queries. One is ahead of its turn, and so is held first.
+    let home = NodeDir::new(cluster.home(FIRST).unwrap());
+    cluster.stop_replica(FIRST).await.unwrap();
+    let [_, released] = [2, 1].map(|nonce| store_block(&home, ordered_query(&cluster, &key, nonce)));
+    cluster.start_replica(FIRST).await.unwrap();
     let stranger = cluster.client().await.unwrap();
-    let first = stranger.execute("first").await.unwrap().sequence;
-    let executed = cluster.handle(FIRST).unwrap().last_executed();
-    until("the replica has the block", || *executed.borrow() >= first).await;
-    let blocks = order_a_query(&cluster, &client, &key).await;
-    let is_last = |bundle: &Bundle| bundle.results.iter().any(|one| one.nonce.0 == 3);
-    listen(&mut watcher, |message| matches!(message, ToClient::Results { bundle, .. } if is_last(bundle)))
-        .await;
-    pry(&cluster, &key, blocks).await;
+    let last = stranger.execute("public").await.unwrap().sequence;
+    assert_eq!(stranger.open(key.clone(), None).await.unwrap().next_nonce().await, Ok(Nonce(3)));
+    pry(&cluster, &key, (released, last)).await;
 
-    // The stream still passes all of a client's checks, which earlier releases share.
-    let (mut stream, mut applied) = (stranger.follow(Sequence(1)).await.unwrap(), Vec::new());
+    // The stream still passes all of a client's checks.
+    let mut stream = stranger.follow(Sequence(1)).await.unwrap();
+    let mut applied = Vec::new();
     while applied.len() < 2 {
         let block = tokio::time::timeout(PATIENCE, stream.next()).await.unwrap().unwrap().unwrap();
         applied.extend(block.applied().map(|operation| operation.payload.to_vec()));
@@ -145,22 +168,11 @@ async fn queries_stay_private(delay: Duration) {
     assert_eq!(applied, [b"first".to_vec(), b"public".to_vec()]);
 
     // A block that is read from disk no longer says which of its results belong to queries.
-    for _ in 0..4 {
+    for _ in 0..8 {
         stranger.execute("more").await.unwrap();
     }
     cluster.stop_replica(FIRST).await.unwrap();
     cluster.start_replica(FIRST).await.unwrap();
-    pry(&cluster, &key, blocks).await;
+    pry(&cluster, &key, (released, last)).await;
     cluster.stop().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn queries_stay_private_on_a_fast_link() {
-    queries_stay_private(Duration::ZERO).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "slow"]
-async fn queries_stay_private_with_200_ms_of_delay_each_way() {
-    queries_stay_private(Duration::from_millis(200)).await;
 }

@@ -22,7 +22,7 @@ async fn an_anonymous_client_reads_the_latest_state_without_a_block_while_a_repl
             }
             let written = count_up(&writer).await;
             let answered = reader.query_latest("").await.expect("answered");
-            assert_eq!((count_of(&answered.answer), answered.ordered), (written, false), "{mode:?}");
+            assert_eq!(count_of(&answered.answer), written, "{mode:?}");
         }
         cluster.stop().await;
     }
@@ -40,8 +40,7 @@ async fn responses_have_transferable_proofs_under_load_and_with_a_liar() {
     }
     let (reader, mut counts) = (stranger(&cluster).await, vec![0]);
     while counts.len() < 30 {
-        let json =
-            reader.query_stale("count").await.expect("answered").signed().expect("not ordered").to_json();
+        let json = reader.query_stale("count").await.expect("answered").signed().expect("a proof").to_json();
         let signed = SignedResponse::from_json(&json).expect("its own form");
         let count =
             count_of(&signed.verify(&cluster.committee().committee, b"count").expect("it holds").answer);

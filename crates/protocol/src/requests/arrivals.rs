@@ -7,6 +7,7 @@ use crate::requests::forwarding_budget::Room;
 use crate::requests::pool::Source;
 use crate::requests::session::Admission;
 use alloc::vec::Vec;
+use outvote_types::disk_budget::has_query;
 use outvote_types::limits::{MAX_OPERATIONS_PER_BLOCK, MAX_REQUEST_BYTES};
 use outvote_types::{Instant, ReplicaId, Request, Sequence};
 
@@ -34,9 +35,12 @@ impl Replica {
         }
     }
 
-    /// M16, E25, D30: returns true if `request` is of a kind that this replica orders at present.
+    /// M16, E25, D30, R14: returns true if `request` is of a kind that this replica orders at present.
     pub(super) fn admits(&self, request: &Request) -> bool {
-        self.engine.admits(request) && self.logic.admits(request) && self.has_space_for(request)
+        self.engine.admits(request)
+            && self.logic.admits(request)
+            && self.has_space_for(request)
+            && !has_query(request)
     }
 
     const fn pool_has_room(&self, bytes: usize) -> bool {

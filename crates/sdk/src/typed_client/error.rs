@@ -42,8 +42,7 @@ pub enum CallError<M: StateMachine> {
         /// The maximum size in bytes.
         limit: usize,
     },
-    /// The query went through consensus, which yields no transferable proof. This happens only with
-    /// [`order_queries`](outvote_client::ClientBuilder::order_queries).
+    /// The replicas' responses came without a transferable proof.
     #[error("the replicas did not sign matching responses in time, so there is no proof; query again")]
     NoProof,
     /// The proof passed to [`ProvenResponse::verify`](crate::proofs::ProvenResponse::verify) is

@@ -1,13 +1,12 @@
 //! Tests linearizable reads, and queries to replicas that have executed different numbers of
 //! blocks.
 
-use crate::pools::{answered, nonces, pass_time, says};
-use crate::support::{Cluster, answer, at, distrusted, key, verify};
+use crate::pools::{answered, pass_time, says};
+use crate::support::{Cluster, answer, at, distrusted, verify};
 use outvote_crypto::sign_body;
 use outvote_session::{ClientConfig, Output, Pool, QueryId, SignedStatement};
 use outvote_types::client::{MAX_LEAD, id_and_lead, id_with_lead};
-use outvote_types::{Blob, Mode, Nonce, ReplicaId, Sequence, StatusStatement, ToClient, ToReplica};
-use std::sync::Arc;
+use outvote_types::{Blob, Mode, ReplicaId, Sequence, StatusStatement, ToClient, ToReplica};
 
 /// A pool with one query in flight.
 struct Asking {
@@ -26,11 +25,11 @@ impl Asking {
     }
 
     fn any(cluster: Cluster) -> Self {
-        Self::new(cluster, |pool, query| pool.query(at(0), None, query, Sequence(0)))
+        Self::new(cluster, |pool, query| pool.query(at(0), query, Sequence(0)))
     }
 
     fn latest(cluster: Cluster) -> Self {
-        Self::new(cluster, |pool, query| pool.query_latest(at(0), None, query))
+        Self::new(cluster, |pool, query| pool.query_latest(at(0), query))
     }
 
     fn hear(&mut self, from: u16, message: ToClient) -> Vec<Output> {
@@ -150,20 +149,6 @@ fn a_lock_is_ignored_if_it_is_forged_or_from_a_replica_that_lost_its_disk() {
     let outputs = asking.states(3, lock(0, 0));
     assert_eq!((distrusted(&outputs), asked(&outputs)), (vec![3], vec![]));
     assert_eq!(asking.states(1, StatusStatement { may_vote: false, ..lock(1, 0) }), []);
-}
-
-// R7
-#[test]
-fn a_latest_query_is_ordered_if_replicas_do_not_support_statements() {
-    let mut asking = Asking::new(Cluster::new(4), |pool, query| {
-        let session = pool.open(at(0), Arc::new(key(1)), Some(Nonce(1)));
-        pool.query_latest(at(0), Some(session), query)
-    });
-    for from in 0..4 {
-        let json = Blob::new(br#"{"error":"unknown report: ask for status or evidence"}"#.to_vec()).unwrap();
-        assert_eq!(asking.hear(from, ToClient::Report { id: asking.id.0, json }), []);
-    }
-    assert_eq!(nonces(&pass_time(&mut asking.pool, 600)), [1]);
 }
 
 // R11

@@ -272,12 +272,8 @@ fn an_abandoned_request_is_resent_along_with_later_ones() {
     let mut pool = connected(&cluster, verify());
     let session = pool.open(at(0), Arc::new(key(1)), Some(Nonce(1)));
     (0..4).for_each(|replica| pool.on_link(ReplicaId(replica), false));
-    let query = pool.query(at(0), Some(session), b"how many?".to_vec(), Sequence(0)).unwrap();
-    let outputs = pass_time(&mut pool, 15_000);
-    assert!(
-        outputs.contains(&Output::Answered { query, answer: None }),
-        "it was ordered, and given up: {outputs:?}"
-    );
+    let _ = pool.submit(at(0), &session, vec![operation("abandoned")]).unwrap();
+    assert_eq!(outcomes(&pass_time(&mut pool, 15_000)), [(1, Outcome::Pending)]);
     (0..4).for_each(|replica| pool.on_link(ReplicaId(replica), true));
     assert!(nonces(&pool.drain()).is_empty(), "nobody waits for anything");
     let _ = pool.submit(at(20_000), &session, vec![operation("x")]).unwrap();
@@ -335,15 +331,14 @@ fn a_closed_session_leaves_no_state_for_the_next_session_with_its_key() {
     let mut cluster = Cluster::new(4);
     let mut pool = connected(&cluster, verify());
     let session = pool.open(at(0), Arc::new(key(1)), Some(Nonce(1)));
-    let query = pool.query(at(0), Some(session), b"how many?".to_vec(), Sequence(0)).unwrap();
+    let _ = pool.submit(at(0), &session, vec![operation("forgotten")]).unwrap();
     let _ = pass_time(&mut pool, 1_000);
     pool.close(&session);
     let session = pool.open(at(1_000), Arc::new(key(1)), Some(Nonce(1)));
     let _ = pool.submit(at(1_000), &session, vec![operation("x")]).unwrap();
     commit(&mut cluster, &mut pool, 1_001, 1, "x");
     assert_eq!(outcomes(&pool.drain()).len(), 1, "the submission has its own outcome");
-    let ended = answered(&pass_time(&mut pool, 20_000));
-    assert_eq!(ended, [None], "and the question ends without one: {query:?}");
+    assert!(outcomes(&pass_time(&mut pool, 20_000)).is_empty(), "the closed session reports nothing");
 }
 
 // With one shared seed, clients that are rejected together would retry together, and all would

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 const QUERY: &[u8] = b"how many?";
 
 fn ten_reads(pool: &mut Pool, ms: u64) -> Vec<QueryId> {
-    (0..10).map(|_| pool.read(at(ms), None, QUERY.to_vec()).unwrap()).collect()
+    (0..10).map(|_| pool.read(at(ms), QUERY.to_vec()).unwrap()).collect()
 }
 
 /// The same answer to all of these in the name of `named`, under one signature of `signer`.
@@ -90,8 +90,8 @@ fn after_a_late_response_all_replicas_are_asked_for_a_while() {
 fn a_shared_signature_covers_only_its_signers_own_responses_to_reads() {
     let cluster = Cluster::new(4);
     let mut pool = connected(&cluster, verify());
-    let read = [pool.read(at(0), None, QUERY.to_vec()).unwrap()];
-    let query = pool.query(at(0), None, QUERY.to_vec(), Sequence(0)).unwrap();
+    let read = [pool.read(at(0), QUERY.to_vec()).unwrap()];
+    let query = pool.query(at(0), QUERY.to_vec(), Sequence(0)).unwrap();
     assert_eq!(asked(&pool.drain()), [0, 1, 2, 3].map(|to| (to, 2)), "few are asked of all");
     hear(&mut pool, 3, say(&cluster, (3, 3), &[read[0], query], "a lie"));
     let ToClient::Answers { outcomes: truth, .. } = say(&cluster, (0, 0), &read, "42") else { panic!() };
@@ -117,11 +117,11 @@ fn a_shared_signature_covers_only_its_signers_own_responses_to_reads() {
 fn latest_queries_share_only_locks_that_were_requested_after_they_started() {
     let cluster = Cluster::new(4);
     let mut pool = connected(&cluster, verify());
-    let early = pool.query_latest(at(0), None, QUERY.to_vec()).unwrap();
-    let last = pool.read_latest(at(0), None, QUERY.to_vec()).unwrap();
+    let early = pool.query_latest(at(0), QUERY.to_vec()).unwrap();
+    let last = pool.read_latest(at(0), QUERY.to_vec()).unwrap();
     let is_for_lock = |sent: &Output| matches!(sent, Output::Send { message: ToReplica::Inspect { id, .. }, .. } if *id == last.0);
     assert_eq!(pool.drain().iter().map(is_for_lock).collect::<Vec<_>>(), [true; 4]);
-    let late = pool.read_latest(at(1), None, QUERY.to_vec()).unwrap();
+    let late = pool.read_latest(at(1), QUERY.to_vec()).unwrap();
     let mut queries_after = |id: QueryId, locked: u64| -> Vec<(u64, u64)> {
         let outputs = (0..3).flat_map(|from| hear(&mut pool, from, stated(&cluster, id, lock(from, locked))));
         let to_one = |sent| match sent {
@@ -141,7 +141,7 @@ fn latest_queries_share_only_locks_that_were_requested_after_they_started() {
 fn an_unsolicited_statement_is_ignored() {
     let cluster = Cluster::new(4);
     let mut pool = connected(&cluster, verify());
-    let id = pool.read_latest(at(0), None, QUERY.to_vec()).unwrap();
+    let id = pool.read_latest(at(0), QUERY.to_vec()).unwrap();
     let _ = pool.drain();
     let far = lock(3, u64::MAX);
     for (from, id, statement) in

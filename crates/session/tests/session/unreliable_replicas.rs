@@ -208,7 +208,7 @@ fn a_constantly_busy_liar_does_not_lengthen_the_pauses_for_other_replicas() {
 fn a_later_response_is_never_older_than_an_earlier_one() {
     let cluster = Cluster::new(4);
     let mut pool = connected(&cluster, verify());
-    let id = pool.query(at(0), None, b"how many?".to_vec(), Sequence(0)).unwrap();
+    let id = pool.query(at(0), b"how many?".to_vec(), Sequence(0)).unwrap();
     // The liar's word counts for no more than the honest one's.
     for (replica, sequence) in [(3, 1_000_000), (1, 12)] {
         pool.on_message(at(1), ReplicaId(replica), says(&cluster, replica, id, sequence, "42"));

@@ -38,6 +38,7 @@ bugs! {
     LeaderGivesUpAlone: "V26", "A leader ends its view as soon as a commit is late for it alone";
     DebtsLostAtRestart: "P18", "A restart forgives all debts";
     OverdraftsForgiven: "P19", "Nobody pays for what exceeds a client's budget";
+    OrderedQueriesFree: "R14", "A leader does not pay for the ordered queries that it proposes";
     LeaderPaysInFull: "P20", "A leader pays in full for the junk that its peers forward";
     ForwardersUnlimited: "P21", "A leader orders forwarded requests whatever their sender owes";
     ForwardedCostNotReserved: "P21", "A leader counts forwarded requests only once they are executed";

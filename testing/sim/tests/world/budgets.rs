@@ -66,3 +66,15 @@ fn a_censor_cannot_keep_its_followers_from_timing_it() {
 fn neither_a_wrong_clock_nor_a_restart_gives_strangers_a_new_budget() {
     assert_eq!(strangers_try_every_replica(), None);
 }
+
+// R14
+#[test]
+fn an_honest_leader_orders_no_query_whoever_sends_it() {
+    assert_eq!(ordered_queries_reach_an_honest_leader(), None);
+}
+
+// R14, V27
+#[test]
+fn a_leader_pays_for_the_ordered_queries_that_it_proposes() {
+    assert_eq!(a_liar_leads_with_ordered_queries(), None);
+}

@@ -1,6 +1,7 @@
 //! Sends each room's operations in the order in which they were issued, exactly once, and encrypted
 //! if the room is.
 
+use super::busy::explain_busy;
 use super::hand_over::text_of;
 use super::order::Scope;
 use super::retry::{Persistence, RETRY_DELAY, is_temporary, retry};
@@ -244,9 +245,12 @@ impl ChatSession {
     }
 
     async fn try_deliver(&self, queued: &QueuedOperation) -> Result<Sent, Error> {
-        flush(self).await?;
-        Box::pin(self.wait_for_upgrade()).await?;
-        Device::for_session(self).await?.attempt(self, queued).await
+        let deliver = async {
+            flush(self).await?;
+            Box::pin(self.wait_for_upgrade()).await?;
+            Device::for_session(self).await?.attempt(self, queued).await
+        };
+        explain_busy(self, Box::pin(deliver)).await
     }
 }
 

@@ -112,9 +112,9 @@ impl<'a> Importer<'a> {
     ///
     /// # Errors
     /// Fails if the saved session key is damaged, or if the replicas do not commit requests.
-    pub async fn cancel_interrupted(&self, room: &str) -> Result<bool, Error> {
+    pub async fn cancel_interrupted(&self) -> Result<bool, Error> {
         let Some(key) = self.file.load()? else { return Ok(false) };
-        cancel_pending(self.session, key, room).await?;
+        cancel_pending(self.session, key).await?;
         self.file.remove().map(|()| true)
     }
 
@@ -167,7 +167,7 @@ impl<'a> Importer<'a> {
         if session.keyring()?.is_some() {
             session.with_deadline(session.send_queued_for(Some(room))).await?;
         }
-        self.cancel_interrupted(room).await?;
+        self.cancel_interrupted().await?;
         let pipeline = Pipeline::open(session, self.file.create()?, signers).await?;
         let list = Some(ImportedMessages::open(&records(session, MESSAGES), room)?);
         let mut outcome = ImportOutcome { session: pipeline.session_key(), list, ..ImportOutcome::default() };

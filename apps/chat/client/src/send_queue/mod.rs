@@ -8,6 +8,7 @@
 // their large files. `hand_over` leaves texts with the replicas while there is no quorum.
 mod attempt;
 mod batch;
+mod busy;
 mod delivery;
 mod hand_over;
 mod import;

@@ -1,24 +1,21 @@
 //! A client session of its own for an import, which bypasses the user's outbox so that it can have
 //! many requests in flight.
 
+use super::busy::explain_busy;
 use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use crate::session::ChatSession;
-use outvote_chat_core::ChatQuestion;
 use outvote_chat_core::import::Envelope;
-use outvote_client::{Client, ClientError, Outcome, Submission, SubmitError, SubmitResult};
+use outvote_client::{BUSY_REASON, Client, ClientError, Outcome, Submission, SubmitError, SubmitResult};
 use outvote_crypto::KeyPair;
-use outvote_types::{Answer, Blob, Domain, Nonce, Operation, PublicKey, ResultKind, Sequence};
+use outvote_types::{Answer, Domain, Nonce, Operation, PublicKey, ResultKind, Sequence};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// How many times a request's outcome is asked for again. Each attempt waits for a full client
 /// deadline.
 const RETRIES_MAX: u64 = 30;
-/// The maximum number of a session's requests that can be held waiting for an earlier one (`HOLD`
-/// in the protocol).
-const HELD_MAX: usize = 64;
-/// Like [`RETRIES_MAX`], for a request that only uses up a nonce.
+/// Like [`RETRIES_MAX`], for the request that ends a session.
 const CANCEL_RETRIES_MAX: u32 = 10;
 
 /// The outcome of one request.
@@ -96,7 +93,7 @@ impl<'a> Pipeline<'a> {
     /// Waits for a submission's final outcome. It asks again after each deadline, which may pass
     /// during a leader change, and also returns how often it did.
     pub(super) async fn wait(&self, submission: Submission) -> Result<(RequestResult, u64), Error> {
-        let mut finished = submission.finished().await;
+        let mut finished = explain_busy(self.chat, submission.finished()).await;
         for retries in 0..RETRIES_MAX {
             let SubmitResult { ticket, outcome } = match finished {
                 Err(ClientError::Submit(SubmitError::WindowFull | SubmitError::NotReady)) => {
@@ -107,8 +104,7 @@ impl<'a> Pipeline<'a> {
             if let Some(result) = final_result(ticket.nonce, outcome)? {
                 return Ok((result, retries));
             }
-            let reason = "no response yet (the cluster may be changing its leader)".into();
-            self.chat.frontend.notice(&Notice::Retrying { reason });
+            notify_of_retry(self.chat, &self.client).await;
             finished = self.client.retry(ticket).await;
         }
         Err(Error::pending("the cluster is not responding; run the same import again later to resume it"))
@@ -138,25 +134,22 @@ fn final_result(nonce: Nonce, outcome: Outcome) -> Result<Option<RequestResult>,
     })
 }
 
-/// Uses up the nonces of the session with this key, so that none of its requests can execute later.
-pub(super) async fn cancel_pending(chat: &ChatSession, key: Arc<KeyPair>, room: &str) -> Result<(), Error> {
-    let client = chat.client().await?.open(key, None).await?;
-    // An ordered query consumes a nonce without changing the state.
-    let payload = Blob::new(ChatQuestion::Head { room: room.into() }.encode());
-    let query: Vec<_> =
-        payload.map(|payload| Operation { author: None, query: true, payload }).into_iter().collect();
-    for _ in 0..HELD_MAX {
-        let mut finished = client.start(query.clone()).finished().await?;
-        for _ in 0..CANCEL_RETRIES_MAX {
-            if finished.outcome != Outcome::Pending {
-                break;
-            }
-            finished = client.retry(finished.ticket).await?;
-        }
-        if finished.outcome == Outcome::Pending {
-            return Err(ClientError::Deadline.into());
+/// Tells the user why a request has missed its deadline.
+async fn notify_of_retry(chat: &ChatSession, client: &Client) {
+    let is_busy = client.is_told_busy().await;
+    let reason =
+        if is_busy { BUSY_REASON } else { "no response yet (the cluster may be changing its leader)" };
+    chat.frontend.notice(&Notice::Retrying { reason: reason.into() });
+}
+
+/// E29: ends the session with this key, so that none of its requests can execute later.
+pub(super) async fn cancel_pending(chat: &ChatSession, key: Arc<KeyPair>) -> Result<(), Error> {
+    let client = chat.client().await?;
+    for _ in 0..CANCEL_RETRIES_MAX {
+        match explain_busy(chat, client.end_session(key.clone())).await {
+            Err(ClientError::Deadline) => notify_of_retry(chat, client).await,
+            ended => return Ok(ended?),
         }
     }
-    client.close();
-    Ok(())
+    Err(ClientError::Deadline.into())
 }

@@ -234,8 +234,8 @@ impl Reader {
                 _ => return Ok((self.with_verified_names(parse_answer(&answer)?), sequence)),
             }
         }
-        // The replicas never responded at the same block. An unsigned query can be ordered through
-        // consensus instead, but only in a chat that is open to everybody.
+        // The replicas never responded at the same block. An unsigned query needs no particular
+        // block, but works only in a chat that is open to everybody.
         if self.is_invitation_only().await? {
             return Err(too_busy());
         }

@@ -30,7 +30,7 @@ use logs::{Logs, Reading};
 use names::NickNames;
 use outvote::KeyPair;
 use outvote_chat::import::{ImportPlan, Message};
-use outvote_chat::{LOBBY, composed, is_name};
+use outvote_chat::{composed, is_name};
 use outvote_chat_client::send_queue::{ImportMode, ImportOutcome, Importer};
 use outvote_chat_client::session::{Reader, invitation_required};
 use outvote_operator::common::identities::Identities;
@@ -122,7 +122,7 @@ impl Import {
         let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
         let found = audience::find_room(context, &reader, &self.room, is_private).await?;
         let resumed = match &importer {
-            Some(importer) => importer.cancel_interrupted(found.as_deref().unwrap_or(LOBBY)).await?,
+            Some(importer) => importer.cancel_interrupted().await?,
             None => false,
         };
         let audience = match &found {

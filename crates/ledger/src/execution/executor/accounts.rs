@@ -58,8 +58,7 @@ impl Executor {
             session_account,
             executed,
             has_succeeded: self.has_succeeded(&author)?,
-            only_reads_or_deletes: is_disk_nearly_full
-                && self.only_reads_or_deletes(&request.body.operations)?,
+            only_deletes: is_disk_nearly_full && self.only_deletes(&request.body.operations)?,
             has_passed_trial: passed.is_some_and(|digest| digest == request.digest()),
             is_tick: self.is_tick(&candidate, self.executed().next()),
             is_strict: self.charges.debts.is_strict(),
@@ -149,14 +148,14 @@ impl Executor {
         }
     }
 
-    /// Returns true if each operation is a query or deletes data.
+    /// Returns true if each operation deletes data.
     ///
     /// # Errors
     /// Fails in the same cases as [`query`](Self::query).
     #[doc(hidden)]
-    pub fn only_reads_or_deletes(&self, operations: &[Operation]) -> Result<bool, ExecutionError> {
+    pub fn only_deletes(&self, operations: &[Operation]) -> Result<bool, ExecutionError> {
         let verdict = self.read_guarded(|state| {
-            operations.iter().all(|one| one.query || self.application.frees_space(&one.payload, state))
+            operations.iter().all(|one| self.application.frees_space(&one.payload, state))
         })?;
         Ok(verdict.unwrap_or(false))
     }

@@ -135,7 +135,7 @@ impl Executor {
         share_bytes: u64,
     ) -> Result<Charge, ExecutionError> {
         if !outcome.is_wasteful() {
-            return Ok(self.charges.debts.try_settle_held(outcome, true).unwrap_or_default());
+            return Ok(self.charges.debts.try_settle_held(outcome).unwrap_or_default());
         }
         let Candidate { session, author, .. } = outcome.request;
         let mut assignment = Assignment { payer: Payer::Strangers, is_declared_stranger: false };
@@ -164,8 +164,9 @@ impl Executor {
         let has_query = results.iter().any(|result| result.query);
         let mut request = Candidate { session, nonce, author, bytes: 0, operations: 0, has_query };
         let fate = if self.is_tick(&request, sequence) { Fate::Tick } else { fate_of(results) };
-        let is_used =
-            |result: &ExecutedOperation| fate == Fate::Succeeded && result.leaf.kind == ResultKind::Applied;
+        // R14: a successful command does not excuse the ordered queries that it travels with.
+        let is_useful = fate == Fate::Succeeded && !has_query;
+        let is_used = |result: &ExecutedOperation| is_useful && result.leaf.kind == ResultKind::Applied;
         for result in results.iter().filter(|result| !is_used(result)) {
             let operation = original.and_then(|one| one.body.operations.get(result.leaf.index as usize));
             let payload = operation.map(|operation| &operation.payload).or(result.held_payload.as_ref());
@@ -204,7 +205,6 @@ fn fate_of(results: &[ExecutedOperation]) -> Fate {
         _ if results.iter().any(|one| is_applied(one) && one.author == *author && !one.query) => {
             Fate::Succeeded
         }
-        _ if results.iter().all(is_applied) => Fate::Answered,
         _ => Fate::Rejected,
     }
 }

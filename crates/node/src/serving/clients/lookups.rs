@@ -289,7 +289,7 @@ impl Lookups {
         let (private, reply) = (requests_at(block, &queries), reply_on(block, &self.reply_signer));
         let mut public = None;
         for (id, positions) in wanted(block, requesters) {
-            let (shown, withheld) = split_private(block, &private, positions, &self.state.query_senders, id);
+            let (shown, withheld) = split_private(block, &private, positions);
             self.send_if_room(id, block, &reply, &shown);
             // R14: a client must still be able to learn that another request took its nonce (E5).
             let withheld = self.with_known_requests(block, &withheld)?;

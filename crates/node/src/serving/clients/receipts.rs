@@ -47,7 +47,7 @@ impl Lookups {
         let proven = nested::prove(ordered.block(), &result.leaf.request, result.leaf.index);
         let Some((operation, leaf, payload_path)) = proven else { return Ok(None) };
         // R14: a receipt contains the query and its response.
-        if operation.query && !self.state.query_senders.has_sent(requester, result.leaf.request) {
+        if operation.query {
             return Ok(None);
         }
         let Some((headers, certificate)) = self.proof(ordered.sequence())? else { return Ok(None) };

@@ -149,7 +149,6 @@ impl Submitter {
         turns: Vec<TurnGuard>,
     ) {
         let (context, state) = (&self.context, &self.context.state);
-        state.query_senders.note(self.id, &requests);
         // E4, P8: requests that were already executed are answered without verifying them again.
         // R16: in a private application they are verified, or a guessed request would be answered.
         if !state.proven_keys.is_private {

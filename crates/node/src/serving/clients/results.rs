@@ -2,7 +2,7 @@
 //! Merkle proof covers all of a client's results in that block.
 
 use super::lookups::LookupJob;
-use super::{ConnectionId, Dispatcher, QuerySenders};
+use super::{ConnectionId, Dispatcher};
 use outvote_ledger::ArchivedBlock;
 use outvote_ledger::archive::bundles;
 use outvote_types::client::Hint;
@@ -40,9 +40,8 @@ impl Dispatcher {
                 let result = &block.results[*position];
                 self.state.proven_keys.may_see(id, &result.session, result.nonce)
             });
-            // R14: a client sends a request to only some of the replicas that it listens to. If the
-            // others sent it a view without the response, they could outvote the real result.
-            let (shown, _) = split_private(&block, &private, positions, &self.state.query_senders, id);
+            // R14: a client has to ask for the redacted results of a request with a query.
+            let (shown, _) = split_private(&block, &private, positions);
             if !shown.is_empty() {
                 let hint = self.state.hint_for(id);
                 send_results(&block, reply, hint, &shown, |message| self.send(id, message));
@@ -57,22 +56,17 @@ pub(super) fn requests_at(block: &ArchivedBlock, positions: &[usize]) -> BTreeSe
     results.map(|result| result.leaf.request).collect()
 }
 
-/// R14: splits `positions` into the results that connection `id` may see, and the results of those
-/// `private` requests that it has not sent.
+/// R14: splits `positions` into the results that clients may see, and those of the `private`
+/// requests.
 pub(super) fn split_private(
     block: &ArchivedBlock,
     private: &BTreeSet<Digest>,
     positions: Vec<usize>,
-    senders: &QuerySenders,
-    id: ConnectionId,
 ) -> (Vec<usize>, Vec<usize>) {
     if private.is_empty() {
         return (positions, Vec::new());
     }
-    positions.into_iter().partition(|position| {
-        let request = block.results[*position].leaf.request;
-        !private.contains(&request) || senders.has_sent(id, request)
-    })
+    positions.into_iter().partition(|position| !private.contains(&block.results[*position].leaf.request))
 }
 
 /// Sends the results at `positions`, which must be ascending, split into messages that fit the size

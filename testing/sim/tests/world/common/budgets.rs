@@ -3,12 +3,14 @@
 
 use super::leader_changes::{MILLISECOND, suspicions, working};
 use super::{SECOND, converges, crash, id, read, restart, status};
+use outvote_adversary::context::send;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_crypto::sign_request;
-use outvote_replica::{Action, Event, Space, Suspicion};
+use outvote_replica::{Action, Event, Recipients, Space, Suspicion};
 use outvote_sim::{Kind, Plan, RuleEffect, World, keys};
 use outvote_types::{
-    Blob, BoundedVec, Domain, FromLedger, Instant, Message, Nonce, Operation, Request, RequestBody, encode,
+    Batch, Blob, BoundedVec, Domain, FromLedger, Hashed, Instant, Message, Nonce, Operation, Propose,
+    Request, RequestBody, Vote, decode, encode, merkle,
 };
 
 const MIB: u64 = 1 << 20;
@@ -262,28 +264,95 @@ pub fn a_liar_ignores_the_disk_alarm() -> Option<String> {
     play().err()
 }
 
-/// Many clients reach only one follower. Each sends an ordered query, for which the leader has to
+/// Returns a command followed by ordered queries, which together take 1 MiB of disk space.
+fn command_with_queries() -> Vec<Operation> {
+    let query = Operation { author: None, query: true, payload: Blob::new(vec![b'.'; 1_100]).unwrap() };
+    [commands(1), vec![query; 255]].concat()
+}
+
+fn commands(count: usize) -> Vec<Operation> {
+    vec![Operation { author: None, query: false, payload: Blob::new(b"invited".to_vec()).unwrap() }; count]
+}
+
+/// A client sends ordered queries to every replica, and a liar forwards others to the leader.
+pub fn ordered_queries_reach_an_honest_leader() -> Option<String> {
+    let mut attack = Attack::new(Plan::quiet(102, 4), &[3]);
+    let requests = [(); 2].map(|()| attack.request(command_with_queries()));
+    attack.world.submit_to(&requests[0], &[0, 1, 2]);
+    let bytes = encode(&Message::Relay(BoundedVec::truncated(vec![requests[1].clone()])));
+    attack.world.feed(id(0), Event::Frame { from: id(3), bytes });
+    let mut play = || {
+        attack.repeat(60, |_| ())?;
+        let is_executed = |one: &Request| attack.world.machines[0].has_executed(&one.body.session, Nonce(1));
+        require(!requests.iter().any(is_executed), || String::from("a query was ordered"))?;
+        attack.users_write()?;
+        attack.nobody_is_suspected()
+    };
+    play().err()
+}
+
+/// Proposes requests that an honest core would not order, in place of its next batch, and then falls
+/// silent.
+struct Smuggler(Option<Vec<Request>>);
+
+impl Liar for Smuggler {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+        let Action::Send { frame, .. } = &action else { return out.push(action) };
+        let Some(Message::Propose(propose)) = decode(frame).ok() else {
+            return out.extend(self.0.is_some().then_some(action));
+        };
+        let Some(original) = propose.batches.first() else {
+            return out.extend(self.0.is_some().then_some(action));
+        };
+        let Some(requests) = self.0.take() else { return };
+        let batch =
+            Hashed::new(Batch { requests: BoundedVec::truncated(requests), ..Batch::clone(original) });
+        let mut body = propose.header.body.clone();
+        body.batches = BoundedVec::truncated(vec![batch.reference()]);
+        body.payload_root = merkle::root(&batch.payload_leaves());
+        let prepare = context.sign(Vote { id: body.id(), ..propose.prepare.body });
+        let forged =
+            Propose { header: context.sign(body), prepare, batches: BoundedVec::truncated(vec![batch]) };
+        out.push(send(Recipients::Others, &Message::Propose(Box::new(forged))));
+    }
+}
+
+/// A liar proposes ordered queries behind commands that succeed, and others that are held. Together
+/// they exceed its budget, but neither kind does alone.
+pub fn a_liar_leads_with_ordered_queries() -> Option<String> {
+    let mut attack = Attack::new(Plan::quiet(102, 4), &[0]);
+    let mut requests: Vec<Request> = (0..12).map(|_| attack.request(command_with_queries())).collect();
+    for _ in 0..41 {
+        attack.keys_used += 1;
+        requests.push(attack.request_of_last_key(2, command_with_queries()[..2].to_vec()));
+    }
+    attack.world.machines[0].adversary.lie(Box::new(Smuggler(Some(requests))));
+    let is_named = |world: &World| suspicions(world).contains_key(&Suspicion::LeaderOverdrawn);
+    let was_named = attack.world.run_until(2 * SECOND, is_named);
+    let verdict = require(was_named, || String::from("the liar was never suspected for its debt"));
+    verdict.and_then(|()| attack.users_write()).err()
+}
+
+/// Many clients reach only one follower. Each sends a long request, for which the leader has to
 /// reserve 3 MiB of that follower's budget.
 pub fn an_honest_follower_forwards_costly_requests() -> Option<String> {
     let mut attack = Attack::new(Plan::quiet(102, 4), &[]);
-    let query = Operation { author: None, query: true, payload: Blob::default() };
-    let requests: Vec<Request> = (0..64).map(|_| attack.request(vec![query.clone()])).collect();
+    let requests: Vec<Request> = (0..64).map(|_| attack.request(commands(200))).collect();
     requests.iter().for_each(|request| attack.world.submit_to(request, &[1]));
     let are_executed = |world: &World| {
         requests.iter().all(|request| world.machines[0].has_executed(&request.body.session, Nonce(1)))
     };
     // A request that the leader drops is resent only after half a view timeout (T6).
     let is_done = attack.world.run_until(240 * MILLISECOND, are_executed);
-    attack.nobody_is_suspected().and(require(is_done, || String::from("a query is left"))).err()
+    attack.nobody_is_suspected().and(require(is_done, || String::from("a request is left"))).err()
 }
 
-/// A censor's accomplice sends the followers costly queries in descending order, so that each takes
+/// A censor's accomplice sends the followers costly requests in descending order, so that each takes
 /// over the timer of the one before (P2). The censor ignores them all.
 pub fn a_censor_ties_up_its_followers_budgets() -> Option<String> {
     let mut attack = Attack::new(Plan::quiet(102, 4), &[0]);
-    let query = Operation { author: None, query: true, payload: Blob::default() };
     for nonce in (1..=6).rev() {
-        let request = attack.request_of_last_key(nonce, vec![query.clone()]);
+        let request = attack.request_of_last_key(nonce, commands(200));
         if nonce == 6 {
             attack.world.machines[0].adversary.censor(request.body.session);
         }

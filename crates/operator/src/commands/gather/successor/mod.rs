@@ -18,10 +18,10 @@ pub(in crate::commands) use roll_call::RollCall;
 use super::replica_dir::ReplicaDir;
 use crate::common::failure::Failure;
 use crate::common::time_format::minute;
-use outvote::{Client, NodeDir, NodeHandle};
+use outvote::{Client, ClientError, NodeDir, NodeHandle};
 use outvote_crypto::KeyPair;
 use outvote_node::{SeedError, succession};
-use outvote_types::{Blob, Epoch, HandoverRecord, Operation};
+use outvote_types::{Epoch, HandoverRecord};
 use std::sync::Arc;
 
 /// Completes the switch to a successor, if the directory is bound to one.
@@ -46,18 +46,22 @@ fn describe_history(record: &HandoverRecord) -> String {
 }
 
 /// H37: commits the founder's first block, whose checkpoint the other machines copy. The block
-/// holds an empty query, which leaves the application's state alone.
+/// ends the session of a new key (E29), which leaves the application's state alone.
 pub(super) async fn commit_first_block(dir: &ReplicaDir, handle: &NodeHandle) -> Result<(), Failure> {
     if handle.lineage().epoch() != Epoch(0) || succession::awaited_machines(&dir.home).is_none() {
         return Ok(());
     }
-    let (mut file, key) = (handle.committee().clone(), KeyPair::generate().map_err(Failure::failed)?);
+    let mut file = handle.committee().clone();
+    let key = Arc::new(KeyPair::generate().map_err(Failure::failed)?);
     if !dir.is_embedded()? {
         file.addresses = vec![dir.local_address()?];
     }
-    let client = Client::builder(file).identity(Arc::new(key)).connect().await?;
+    let client = Client::builder(file).connect().await?;
     while handle.last_executed().borrow().0 == 0 {
-        client.submit(Operation { author: None, query: true, payload: Blob::default() }).await?;
+        match client.end_session(key.clone()).await {
+            Ok(()) | Err(ClientError::Deadline) => {}
+            Err(error) => return Err(error.into()),
+        }
     }
     Ok(())
 }
