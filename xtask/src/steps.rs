@@ -207,7 +207,7 @@ pub(crate) const ALL: &[Step] = &[
     ),
     release(
         UPGRADE.command,
-        "a rolling upgrade from the last releases",
+        "a rolling upgrade from the last release",
         |tree| of_command(upgrade::run(tree)),
         &[ACME.command],
     ),

@@ -1,5 +1,5 @@
-//! `cargo xtask upgrade`: builds earlier releases from this repository's history, and upgrades a
-//! cluster of each under load. It is not part of CI, because those builds take several minutes.
+//! `cargo xtask upgrade`: builds the last release from this repository's history, and upgrades
+//! clusters of it under load. It is not part of CI, because that build takes several minutes.
 
 use crate::command_tests;
 use crate::process::{cargo, command, succeeds};
@@ -7,21 +7,16 @@ use crate::tiers;
 use crate::tree::Tree;
 use std::io;
 
-/// The last two releases, and the last one whose upgrade changes the engine's rules.
-const RELEASES: [&str; 3] = ["79c5a023", "6005dc19", "86cc97e4"];
-
-/// Returns true if the upgrade from each release passes.
-pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
-    RELEASES.iter().try_fold(true, |passed, release| Ok(upgrade_from(tree, release)? && passed))
-}
+/// The last release, which has another wire version.
+const RELEASE: &str = "bbc8af1b";
 
 /// Builds the release below the target directory if necessary, and returns true if the test passes.
-fn upgrade_from(tree: &Tree, release: &str) -> io::Result<bool> {
-    let directory = tree.target().join("tools").join(format!("release-{release}"));
+pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
+    let directory = tree.target().join("tools").join(format!("release-{RELEASE}"));
     let archive = directory.join("source.tar");
     std::fs::create_dir_all(&directory)?;
-    if !succeeds(command(tree.root(), "git", &["archive", release, "--output"]).arg(&archive))? {
-        let message = format!("cannot read commit {release}. Run `git fetch --unshallow` first");
+    if !succeeds(command(tree.root(), "git", &["archive", RELEASE, "--output"]).arg(&archive))? {
+        let message = format!("cannot read commit {RELEASE}. Run `git fetch --unshallow` first");
         return Err(io::Error::other(message));
     }
     let mut build =
@@ -29,7 +24,7 @@ fn upgrade_from(tree: &Tree, release: &str) -> io::Result<bool> {
     if !succeeds(command(&directory, "tar", &["-xf"]).arg(&archive))?
         || !succeeds(build.current_dir(&directory))?
     {
-        return Err(io::Error::other(format!("cannot build {release}; see the messages above")));
+        return Err(io::Error::other(format!("cannot build {RELEASE}; see the messages above")));
     }
     let mut tests = command_tests::command(tree, &tiers::UPGRADE);
     succeeds(tests.env("OUTVOTE_RELEASED_PROGRAM", directory.join("target/release/outvote")))

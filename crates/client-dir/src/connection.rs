@@ -4,15 +4,19 @@ use crate::dir::ClientDir;
 use crate::error::Error;
 use crate::{following, seen};
 use outvote_client::{
-    Client, ClientConfig, ClientError, Committed, Outcome, RequestId, SessionKey, SubmitResult,
+    Client, ClientConfig, ClientError, Committed, CommitteeFile, ConnectionState, Outcome, RequestId,
+    SessionKey, SubmitResult,
 };
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpStream};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The kernel accepts a loopback connection at once, however busy the listener is. Windows takes
 /// two seconds to refuse one, so there a timeout means that the port is closed.
 const LOOPBACK_TIMEOUT: Duration = Duration::from_millis(100);
+/// How long to wait for a member's handshake when explaining a failure.
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Connects to the cluster that `dir` belongs to. If a `signer` is given, its session is opened
 /// too.
@@ -23,9 +27,6 @@ pub async fn connect(dir: &ClientDir, signer: Option<SessionKey>) -> Result<Clie
     let (follows, own_dir) = (following::may_follow(dir).await?, dir.clone());
     let builder = Client::builder(file).connector(dir.connector().clone());
     let builder = builder.tunables(tunables()?).seen(seen).follow_changes(follows);
-    // Other users may check these operations' receipts with an earlier release, which cannot read
-    // those of nested requests.
-    let builder = builder.nest_requests(false);
     let builder = builder.on_change(move |latest| following::save_if_possible(&own_dir, latest));
     let builder = match signer {
         Some(signer) => builder.identity(signer),
@@ -43,13 +44,34 @@ pub async fn connect(dir: &ClientDir, signer: Option<SessionKey>) -> Result<Clie
 }
 
 /// Explains why no replica of this directory's cluster has been reached.
-pub(crate) fn unreachable_reason(dir: &ClientDir) -> String {
-    match dir.committee() {
-        Ok(file) if file.committee.demo && are_all_stopped(&file.addresses) => Error::DemoStopped.to_string(),
-        _ => format!(
+pub(crate) async fn unreachable_reason(dir: &ClientDir) -> String {
+    let file = dir.committee().ok();
+    if file.as_ref().is_some_and(|file| file.committee.demo && are_all_stopped(&file.addresses)) {
+        return Error::DemoStopped.to_string();
+    }
+    let states = match file {
+        Some(file) => first_attempts(dir, file).await,
+        None => Vec::new(),
+    };
+    ConnectionState::upgrade_advice(&states).unwrap_or_else(|| {
+        format!(
             "no replica can be reached (run `outvote doctor` to find the cause). {}",
             following::FETCH_ADVICE
-        ),
+        )
+    })
+}
+
+/// Tries to connect to each member once, and returns the results.
+pub(crate) async fn first_attempts(dir: &ClientDir, file: CommitteeFile) -> Vec<ConnectionState> {
+    let builder = Client::builder(file).connector(dir.connector().clone()).follow_changes(false);
+    let Ok(client) = builder.connect_lazy() else { return Vec::new() };
+    let deadline = Instant::now() + ATTEMPT_TIMEOUT;
+    loop {
+        let states = client.connections().await.unwrap_or_default();
+        if Instant::now() >= deadline || states.iter().all(|state| state.up || state.last_error.is_some()) {
+            return states;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -5,7 +5,7 @@ use crate::dir::ClientDir;
 use crate::error::Error;
 use crate::identities::{Identity, OUTBOX};
 use crate::seen;
-use outvote_client::{Client, CommitteeFile, Outbox, OutboxEvent, Outcome, SubmitResult};
+use outvote_client::{Client, CommitteeFile, ConnectionState, Outbox, OutboxEvent, Outcome, SubmitResult};
 use outvote_crypto::KeyPair;
 use outvote_types::{PublicKey, Quorum, ReplicaId};
 use std::path::PathBuf;
@@ -51,8 +51,7 @@ impl Sender {
         identity.migrate_files(&cluster, dir);
         // Nonces are specific to a key and a cluster, so each pair has its own outbox.
         let outbox_file = identity.data_file(&cluster, OUTBOX);
-        // Lock the key file, as older versions do, because one of them may be running at the same
-        // time.
+        // Lock the key file, because all outboxes of this key share it.
         let outbox = Outbox::new(&outbox_file, identity.signer()).locking(&identity.file).best_effort();
         let own_dir = dir.clone();
         let outbox = outbox.on_event(move |event| {
@@ -136,14 +135,17 @@ impl Sender {
 
     /// Explains why an operation has not been committed, as far as this client can tell.
     async fn delay_reason(&self) -> String {
-        let Some(client) = self.client.get() else { return unreachable_reason(&self.dir) };
-        let up = client.connections().await.unwrap_or_default().iter().filter(|link| link.up).count();
+        let Some(client) = self.client.get() else { return unreachable_reason(&self.dir).await };
+        let states = client.connections().await.unwrap_or_default();
+        let up = states.iter().filter(|link| link.up).count();
         match client.committee().committee.quorum() {
             Ok(quorum) if up < quorum.quorum() => {
+                let advice = ConnectionState::upgrade_advice(&states).map(|advice| format!(": {advice}"));
                 format!(
-                    "only {up} of {} replicas are reachable, and {} are needed to commit",
+                    "only {up} of {} replicas are reachable, and {} are needed to commit{}",
                     quorum.n(),
-                    quorum.quorum()
+                    quorum.quorum(),
+                    advice.unwrap_or_default()
                 )
             }
             Ok(quorum) if are_disks_full(client, quorum).await => {

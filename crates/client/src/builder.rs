@@ -42,7 +42,6 @@ pub struct ClientBuilder {
     timeouts: Timeouts,
     seen: Sequence,
     follows_changes: bool,
-    nests_requests: bool,
     on_change: ChangeCallback,
     connector: Connector,
 }
@@ -64,7 +63,6 @@ impl ClientBuilder {
             timeouts,
             seen,
             follows_changes: true,
-            nests_requests: true,
             on_change,
             connector: Connector::default(),
         }
@@ -157,16 +155,6 @@ impl ClientBuilder {
         self
     }
 
-    /// Sets whether requests with 16 or more operations get the nested form, which replicas hash
-    /// faster. The default is true, and takes effect once all replicas support that form. Disable
-    /// this if programs of earlier releases must fetch or verify the receipts of this client's
-    /// operations, because they cannot read the format `outvote-receipt/3`.
-    #[must_use]
-    pub fn nest_requests(mut self, nests: bool) -> Self {
-        self.nests_requests = nests;
-        self
-    }
-
     /// Sets a callback that runs before the client switches to a later committee or to new
     /// addresses. If your program stores the new committee, it can find its cluster even after all
     /// the original members have left.
@@ -216,7 +204,6 @@ impl ClientBuilder {
             timeouts,
             seen,
             follows_changes,
-            nests_requests,
             on_change,
             connector,
         } = self;
@@ -225,7 +212,6 @@ impl ClientBuilder {
         let mut pool = Pool::new(&file.committee, Arc::new(Verifier::default()), tunables)?;
         pool.record_seen(seen);
         pool.set_salt(random_salt());
-        pool.set_nesting(nests_requests);
         let (commands, command_receiver) = mpsc::unbounded_channel();
         let events = link::serve_all(&file, &connector);
         let committees = CommitteeHistory::new(file, connector);

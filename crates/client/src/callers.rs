@@ -9,8 +9,7 @@ use outvote_session::{Receipt, RequestId, SessionKey};
 use outvote_types::caller::{CallerQuery, Purpose, introduction_bytes};
 use outvote_types::limits::MAX_REQUEST_BYTES;
 use outvote_types::{
-    BlobId, BoundedVec, Domain, Instant, PublicKey, ReplicaId, Request, Signature, ToReplica, WallTime,
-    encode,
+    BlobId, BoundedVec, Domain, PublicKey, ReplicaId, Request, Signature, ToReplica, WallTime, encode,
 };
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -56,9 +55,6 @@ pub(crate) enum QueryIdentity {
 /// What a replica has reported about itself on the current connection.
 #[derive(Debug, Default)]
 pub(crate) struct Features {
-    /// Whether the client has asked for the report.
-    pub(crate) is_asked: bool,
-    pub(crate) has_watches: bool,
     is_private: bool,
 }
 
@@ -66,8 +62,6 @@ impl Client {
     /// Returns a handle whose queries, watches and blob transfers prove this client's key, which
     /// the application sees as `StateReader::caller`. Such a query never enters the log. Without an
     /// identity, the handle stays anonymous.
-    ///
-    /// Replicas of earlier releases close a connection that proves a key, so upgrade them first.
     #[must_use]
     pub fn as_caller(&self) -> Self {
         let mut handle = self.clone();
@@ -137,24 +131,18 @@ impl Client {
 
 impl Driver {
     /// Handles a replica's report on its features.
-    pub(crate) fn on_features(&mut self, now: Instant, replica: ReplicaId, json: &[u8]) {
+    pub(crate) fn on_features(&mut self, replica: ReplicaId, json: &[u8]) {
         let features: serde_json::Value = serde_json::from_slice(json).unwrap_or_default();
         let Some(slot) = self.links.get_mut(replica.index()) else { return };
         slot.progress.executed = features["executed"].as_u64();
-        let has_watches = features["watches"] == true;
-        // B3: each report has an effect only once per connection.
+        // B3: this has an effect only once per connection.
         let is_newly_private =
             features["private"] == true && !std::mem::replace(&mut slot.features.is_private, true);
-        let is_newly_watching = has_watches && !std::mem::replace(&mut slot.features.has_watches, true);
         if is_newly_private {
             // The replica has ignored what was sent without a proof, so start over with it.
             self.pool.on_link(replica, false);
             self.pool.on_link(replica, true);
             self.pool.on_private_replicas(self.links.iter().filter(|slot| slot.features.is_private).count());
-        }
-        self.pool.on_nesting_support(replica, features["nested"] == true);
-        if is_newly_watching {
-            self.arm_watches(now);
         }
     }
 

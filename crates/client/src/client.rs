@@ -9,7 +9,7 @@ use crate::discovery::CommitteeHistory;
 use crate::error::ClientError;
 use crate::submission::{Submission, SubmitResult};
 use outvote_session::{CommitteeFile, Receipt, RequestId, SessionKey, SubmitError};
-use outvote_transport::Connector;
+use outvote_transport::{Connector, VersionMismatch};
 use outvote_types::{Blob, Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -20,6 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The state of the client's connection to one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct ConnectionState {
     /// The replica at the other end.
     pub replica: ReplicaId,
@@ -27,6 +28,29 @@ pub struct ConnectionState {
     pub up: bool,
     /// The most recent reason why the connection failed.
     pub last_error: Option<String>,
+    /// How the replica's release differs from this program's, if that is why the latest attempt
+    /// failed. A single replica may be lying about its own release.
+    pub version_mismatch: Option<VersionMismatch>,
+}
+
+impl ConnectionState {
+    /// M18: says who must upgrade, if any of these replicas has another wire version.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn upgrade_advice(states: &[Self]) -> Option<String> {
+        let count = |mismatch| states.iter().filter(|state| state.version_mismatch == Some(mismatch)).count();
+        let all = states.len();
+        match (count(VersionMismatch::Older), count(VersionMismatch::Newer)) {
+            (0, 0) => None,
+            (older, newer) if newer > older => Some(format!(
+                "a newer release of Outvote runs on {newer} of the {all} replicas, so upgrade this program"
+            )),
+            (older, _) => Some(format!(
+                "an older release of Outvote runs on {older} of the {all} replicas, whose operators must \
+                 upgrade (the operator command `status` names the machines)"
+            )),
+        }
+    }
 }
 
 /// A handle to a connected client. Each handle has at most one session, and all handles share the
@@ -411,5 +435,15 @@ fn too_few_reachable(links: &[ConnectionState], reached: usize, needed: usize) -
             format!("replica {}: {}", link.replica, link.last_error.as_deref().unwrap_or("no response yet"))
         })
         .collect();
-    ClientError::TooFewReachable { reached, needed, details: details.join("; ") }
+    let remedy = match ConnectionState::upgrade_advice(links) {
+        Some(advice) => format!("The releases differ: {advice}"),
+        None => "Start the offline replicas. If they were replaced or have moved, run the operator command \
+             `committee fetch --from ADDRESS` with an address from a current member's `committee show`"
+            .into(),
+    };
+    ClientError::TooFewReachable {
+        reached,
+        needed,
+        details: format!("{remedy}. Details: {}", details.join("; ")),
+    }
 }

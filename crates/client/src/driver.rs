@@ -19,6 +19,7 @@ use outvote_session::{
     BlockSubscriber, Outcome, Output, Pool, QueryId, QueryResponse, Receipt, ReceiptId, RequestId,
     SessionKey, SubmitError,
 };
+use outvote_transport::VersionMismatch;
 use outvote_types::{Instant, PublicKey, ReplicaId, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
@@ -44,6 +45,7 @@ const MAX_SLEEP: Duration = Duration::from_secs(3600);
 pub(crate) struct LinkSlot {
     pub(crate) queue: Option<SendQueue>,
     pub(crate) last_error: Option<String>,
+    pub(crate) version_mismatch: Option<VersionMismatch>,
     /// True if a `Watch` message, which subscribes to sessions' results, was dropped because the
     /// send queue was full.
     pub(crate) is_watch_lost: bool,
@@ -393,6 +395,7 @@ impl Driver {
                 replica,
                 up: slot.queue.is_some(),
                 last_error: slot.last_error.clone(),
+                version_mismatch: slot.version_mismatch,
             })
             .collect()
     }

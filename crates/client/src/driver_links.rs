@@ -21,11 +21,12 @@ impl Driver {
                     };
                 }
                 self.on_link(now, replica, true);
-                self.ask_for_features();
+                self.arm_watches(now);
             }
-            LinkEvent::Down(replica, reason) => {
+            LinkEvent::Down(replica, reason, mismatch) => {
                 let was_up = self.links.get_mut(replica.index()).is_some_and(|slot| {
                     slot.last_error = Some(reason.clone());
+                    slot.version_mismatch = mismatch;
                     slot.queue.take().is_some()
                 });
                 if was_up {
@@ -56,7 +57,7 @@ impl Driver {
                     subscriber.on_message(now, replica, message.clone());
                 }
             }
-            ToClient::Report { id: FEATURES_ID, json } => self.on_features(now, replica, &json),
+            ToClient::Report { id: FEATURES_ID, json } => self.on_features(replica, &json),
             ToClient::Changed { id, known } => self.on_watch_hint(replica, id, known),
             ToClient::WatchRefused { id } => self.on_watch_refused(now, replica, id),
             ToClient::Report { id, json } if self.reports.contains_key(&id) => {

@@ -73,7 +73,6 @@ impl Driver {
                     id,
                     WatchSlot { query, status, known: None, listeners, hinted_by: None, avoided },
                 );
-                self.ask_for_features();
                 respond(responder, Ok(Some(listening)));
             }
             WatchCommand::Listen { known, min_sequence, responder } => {
@@ -100,17 +99,6 @@ impl Driver {
     fn unwatch(&mut self, id: u64, replicas: BTreeSet<ReplicaId>) {
         for to in replicas {
             self.send_now(to, ToReplica::UnwatchQuery { id });
-        }
-    }
-
-    /// Asks each connected replica once whether it supports watches, because one that does not
-    /// would close the connection.
-    pub(crate) fn ask_for_features(&mut self) {
-        for to in (0..).map(ReplicaId).take(self.links.len()) {
-            if !self.watches.is_empty() && !self.links[to.index()].features.is_asked {
-                let is_sent = self.send_now(to, ToReplica::features_request());
-                self.links[to.index()].features.is_asked = is_sent;
-            }
         }
     }
 
@@ -174,9 +162,10 @@ impl Driver {
             let first = usize::try_from(id).unwrap_or(0).checked_rem(replicas.len()).unwrap_or(0);
             replicas.rotate_left(first);
             for to in replicas {
-                let is_usable = self.links.get(to.index()).is_some_and(|link| {
-                    link.features.has_watches && link.liveness != Liveness::Silent && !link.progress.is_behind
-                });
+                let is_usable = self
+                    .links
+                    .get(to.index())
+                    .is_some_and(|link| link.liveness != Liveness::Silent && !link.progress.is_behind);
                 let is_wanted = slot.listeners.len() < needed && !slot.listeners.contains(&to);
                 if is_usable && is_wanted && !slot.avoided.contains_key(&to) {
                     let message =

@@ -8,17 +8,13 @@ use outvote_types::{QuorumError, ReplicaId, Sequence};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
     /// Too few replicas answered in time.
-    #[error(
-        "only {reached} of the {needed} required replicas can be reached. Start the offline replicas. If \
-         they were replaced or have moved, run the operator command `committee fetch --from ADDRESS` \
-         with an address from a current member's `committee show`. Details: {details}"
-    )]
+    #[error("only {reached} of the {needed} required replicas can be reached. {details}")]
     TooFewReachable {
         /// The number of connected replicas.
         reached: usize,
         /// The number of replicas required.
         needed: usize,
-        /// The connection error for each unreachable replica.
+        /// The remedy, and the connection error for each unreachable replica.
         details: String,
     },
     /// Enough replicas are connected, but they did not report the session's next nonce in time.

@@ -21,7 +21,7 @@ pub(crate) enum Liveness {
 /// Whether a replica keeps up with the others, according to its responses to heartbeats.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
-    /// The last block that the replica has executed. Older replicas do not report it.
+    /// The last block that the replica has executed, once it has responded to a heartbeat.
     pub(crate) executed: Option<u64>,
     /// A block that an honest replica had executed before the last heartbeat.
     expected: u64,
@@ -54,10 +54,7 @@ impl Driver {
             if self.watches_at(replica).next().is_some() {
                 self.links[replica.index()].liveness = Liveness::Asked;
             }
-            if self.links[replica.index()].features.has_watches {
-                // Every replica that supports watches responds to this short request.
-                self.send_now(replica, ToReplica::features_request());
-            }
+            self.send_now(replica, ToReplica::features_request());
         }
     }
 

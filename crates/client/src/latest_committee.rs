@@ -222,9 +222,8 @@ async fn ask_all(connector: &Connector, targets: Vec<Target>, from: Epoch, is_ur
     responses
 }
 
-/// Fetches proofs of membership changes from one address. Uses a separate connection, because older
-/// replicas disconnect when they receive this request. Accepts any link key, because a new member
-/// may have taken over a former member's address.
+/// Fetches proofs of membership changes from one address. Accepts any link key, because a new
+/// member may have taken over a former member's address.
 pub(crate) async fn ask(
     connector: Connector,
     (address, listed): Target,

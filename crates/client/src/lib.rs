@@ -60,7 +60,7 @@ pub use outvote_session::{
 #[doc(hidden)]
 pub use outvote_transport::Connector;
 pub use outvote_transport::overlay::key_address;
-pub use outvote_transport::{MemoryTransport, Transport};
+pub use outvote_transport::{MemoryTransport, Transport, VersionMismatch};
 pub use relay::{Relay, RelayError};
 #[doc(hidden)]
 pub use route_messages::send_route_messages;

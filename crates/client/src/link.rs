@@ -3,7 +3,7 @@
 
 use crate::send_queue::{Queued, SendQueue, queue};
 use outvote_session::CommitteeFile;
-use outvote_transport::{Connector, FrameReader, FrameWriter, Limits, TransportError};
+use outvote_transport::{Connector, FrameReader, FrameWriter, Limits, TransportError, VersionMismatch};
 use outvote_types::client::ToClient;
 use outvote_types::{PublicKey, ReplicaId, decode};
 use std::sync::Arc;
@@ -37,7 +37,7 @@ pub(crate) enum LinkEvent {
     /// The connection is established. The queue accepts outgoing frames until it closes.
     Up(ReplicaId, SendQueue),
     /// The connection closed or could not be established.
-    Down(ReplicaId, String),
+    Down(ReplicaId, String, Option<VersionMismatch>),
     /// A message arrived. It counts against the connection's byte limit until the permit is
     /// dropped.
     Message(ReplicaId, Box<ToClient>, OwnedSemaphorePermit),
@@ -70,8 +70,11 @@ pub(crate) async fn serve(
     events: mpsc::Sender<LinkEvent>,
 ) {
     let mut backoff = INITIAL_BACKOFF;
+    let mut is_warned = false;
     loop {
-        let reason = match connector.connect(&address, key, &limits).await {
+        let connected = connector.connect(&address, key, &limits).await;
+        let mismatch = connected.as_ref().err().and_then(TransportError::version_mismatch);
+        let reason = match connected {
             Ok((reader, writer)) => {
                 let since = Instant::now();
                 let (queue, frames) = queue();
@@ -90,7 +93,11 @@ pub(crate) async fn serve(
             Err(error) => error.to_string(),
         };
         tracing::debug!(replica = replica.0, %address, %reason, "connection to replica is down");
-        if events.send(LinkEvent::Down(replica, reason)).await.is_err() {
+        // M18: keep trying, because the replica's operator may be about to change its program.
+        if mismatch.is_some() && !std::mem::replace(&mut is_warned, true) {
+            tracing::warn!(replica = replica.0, "{reason}");
+        }
+        if events.send(LinkEvent::Down(replica, reason, mismatch)).await.is_err() {
             return;
         }
         tokio::select! {

@@ -74,8 +74,7 @@ impl Client {
     /// third party can use the statement to determine how old a query response is.
     ///
     /// # Errors
-    /// Fails if the replica does not respond, or does not return a valid statement. Older versions
-    /// do not sign statements.
+    /// Fails if the replica does not respond, or does not return a valid statement.
     pub async fn statement(
         &self,
         replica: ReplicaId,
@@ -92,8 +91,7 @@ impl Client {
         };
         SignedStatement::from_json(&json).ok().filter(is_valid).ok_or_else(|| ClientError::Refused {
             replica,
-            reason: "it returned no valid signed status statement. If it runs an older version, upgrade it"
-                .into(),
+            reason: "it returned no valid signed status statement".into(),
         })
     }
 }

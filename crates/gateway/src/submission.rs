@@ -51,7 +51,7 @@ impl Submission {
         let request = decode(&bytes).map_err(|error| {
             ApiError::bad_input(error.to_string(), "the canonical bytes of a Request in hexadecimal")
         })?;
-        // M17: only the holder of the session key can fall back to the flat form.
+        // M15: the routes, and the browsers that read stored requests, know only the flat form.
         if nested::is_nested(&request) {
             return Err(ApiError::bad_input(
                 "request: the nested form is not accepted over HTTP",

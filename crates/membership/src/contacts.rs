@@ -25,8 +25,7 @@ struct ReportedNewcomer {
     consensus_key: String,
     link_key: String,
     address: String,
-    /// Older programs do not report this field.
-    reached: Option<bool>,
+    reached: bool,
     #[serde(default)]
     obstacle: String,
 }
@@ -38,10 +37,9 @@ impl PeerReport {
         entries.find(|entry| entry.consensus_key == consensus_key && entry.link_key == link_key)
     }
 
-    /// The address at which the reporter has reached this new machine. An older program cannot
-    /// tell, and is counted as having reached it so that a mixed cluster can still change.
+    /// The address at which the reporter has reached this new machine.
     fn reached_at(&self, newcomer: &Member) -> Option<String> {
-        self.entry(newcomer).filter(|entry| entry.reached != Some(false)).map(|entry| entry.address.clone())
+        self.entry(newcomer).filter(|entry| entry.reached).map(|entry| entry.address.clone())
     }
 }
 

@@ -47,20 +47,12 @@ pub enum ChangeRejection {
          is still needed"
     )]
     Withdrawn,
-    /// The change is in version 1, which too few members need (H42).
+    /// The change is in version 1, which certifies no state (H42).
     #[error(
         "this change was proposed in the format of an older release, in which a lying replica could stop \
-         the cluster for good. Have it withdrawn, and propose it again on an upgraded replica. If too few \
-         replicas are upgraded for that, let the operators of the older ones approve it first"
+         the cluster for good. Have it withdrawn, and propose it again"
     )]
     OlderFormat,
-    /// This member's running replica does not accept the change, so it could not check it (H42).
-    #[error(
-        "your own replica is running but has not accepted this change, so your approval was not sent to \
-         the others. If it still runs an older release, restart it with this program. Otherwise, run \
-         `outvote doctor` to check its clock and its address"
-    )]
-    OwnReplicaRefuses,
     /// This member has no approval to withdraw.
     #[error("this member has not approved the change")]
     NotApproved,

@@ -206,13 +206,11 @@ impl MembershipState {
         if entry.has_withdrawn(me) {
             return Err(ChangeRejection::Withdrawn);
         }
-        // H42: `f + 1` approvals show that an honest member runs an older release. Otherwise, a
-        // liar may have chosen the weaker version.
-        let is_wanted = present.quorum().is_ok_and(|quorum| entry.approvals().count() >= quorum.weak());
+        // H42: a liar may have chosen the weaker version.
         let is_weak = needs_certified_state(&present)
             && !entry.change.certifies_state()
             && !injected_bugs::is_on(Bug::ChangeWithoutCertifiedState);
-        if is_weak && !is_wanted && !entry.is_approved_by(me) {
+        if is_weak && !entry.is_approved_by(me) {
             return Err(ChangeRejection::OlderFormat);
         }
         self.sign_approval(key, &entry.change)

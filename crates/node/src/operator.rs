@@ -1,7 +1,6 @@
 //! Lets a replica's operator manage membership changes, using the keys in the replica directory and
 //! the members' client ports.
 
-use crate::config::Settings;
 use crate::directory::{LoadedMembership, NodeDir};
 use crate::process::NodeError;
 use crate::serving::{PeerConnection, SharedMembership, Target};
@@ -14,7 +13,6 @@ use outvote_session::CommitteeFile;
 use outvote_transport::{Connector, Limits};
 use outvote_types::news::{GossipResponse, PendingChange};
 use outvote_types::{Digest, PublicKey, ReplicaId, Signature, ToClient};
-use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,7 +27,6 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Operator {
     membership: SharedMembership,
     key: Ed25519,
-    home: NodeDir,
     /// If set, the only address that is contacted.
     through: Option<String>,
     connector: Connector,
@@ -44,7 +41,6 @@ impl Operator {
         Ok(Self {
             membership: LoadedMembership::load(home)?.membership,
             key: Ed25519::new(home.keys()?.consensus),
-            home: home.clone(),
             through: None,
             connector: Connector::default(),
         })
@@ -108,10 +104,9 @@ impl Operator {
     /// Proposes a change and approves it. Returns the number of members that accepted the proposal.
     ///
     /// # Errors
-    /// Fails if this replica is not a member or ignores the proposal, or if no member accepted it.
+    /// Fails if this replica is not a member, or if no member accepted it.
     pub async fn propose(&self, proposal: &Proposal) -> Result<usize, ChangeRejection> {
         let id = self.membership.update(|machine| machine.state.propose(&self.key, proposal))?;
-        self.check_own_replica(id).await?;
         self.publish_signed(id, |change| &change.approvals).await
     }
 
@@ -120,10 +115,9 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if the change is not pending or has an older release's format, this replica is not a
-    /// member or ignores the change, or no member accepted the approval.
+    /// member, or no member accepted the approval.
     pub async fn approve(&self, change: Digest) -> Result<usize, ChangeRejection> {
         self.find(change).await?;
-        self.check_own_replica(change).await?;
         self.membership.update(|machine| machine.state.approve(&self.key, change))?;
         self.publish_signed(change, |change| &change.approvals).await
     }
@@ -170,27 +164,6 @@ impl Operator {
             self.changes().await?;
         }
         Ok(())
-    }
-
-    /// H42: approving a version 2 change promises that this member checks the final block. Fails if
-    /// its replica is running and does not show that it accepts the change, which an older release
-    /// ignores.
-    async fn check_own_replica(&self, id: Digest) -> Result<(), ChangeRejection> {
-        let is_it = |open: &PendingChange| open.change.id() == id && open.change.certifies_state();
-        if !self.membership.known().open_changes().any(|open| is_it(&open)) {
-            return Ok(());
-        }
-        let (file, me) = (self.committee(), self.membership.known().place_of(&self.key)?);
-        let own = file.committee.member(me).ok_or(ChangeRejection::NoMember)?.link_key;
-        let local = self.through.clone().or_else(|| local_address(&self.home));
-        for address in local.iter().chain(file.addresses.get(me.index())) {
-            let response = tokio::time::timeout(EXCHANGE_TIMEOUT, self.exchange(address, Some(own))).await;
-            if let Ok(Ok((news, _))) = response {
-                let accepts = news.epoch > file.committee.epoch() || news.gossip.changes.iter().any(is_it);
-                return if accepts { Ok(()) } else { Err(ChangeRejection::OwnReplicaRefuses) };
-            }
-        }
-        if is_running(&self.home) { Err(ChangeRejection::OwnReplicaRefuses) } else { Ok(()) }
     }
 
     async fn publish_signed(
@@ -270,18 +243,4 @@ impl Operator {
 async fn probe(connector: &Connector, address: &str) -> Option<PublicKey> {
     let limits = Limits { handshake_timeout: PROBE_TIMEOUT, ..Limits::default() };
     Some(connector.connect_unpinned(address, None, &limits).await.ok()?.2)
-}
-
-/// Returns the address at which this machine reaches the directory's replica without a router.
-fn local_address(home: &NodeDir) -> Option<String> {
-    let mut address = Settings::load(&home.config()).ok()?.network.listen;
-    if address.ip().is_unspecified() {
-        address.set_ip(Ipv4Addr::LOCALHOST.into());
-    }
-    Some(address.to_string())
-}
-
-/// Returns true if a process holds the directory's lock.
-fn is_running(home: &NodeDir) -> bool {
-    outvote_storage::DataDir::is_locked(home.root()).unwrap_or(false)
 }

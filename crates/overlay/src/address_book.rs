@@ -13,7 +13,7 @@ pub(crate) struct AddressBook {
     /// The keys whose records count, because a liar can sign with any number of other keys. These
     /// are the members. A client is not told of new members, so it adds the keys that it dials.
     pub(crate) followed: Vec<PublicKey>,
-    /// The relays that the committee file names, which are all that earlier releases announce.
+    /// The relays that the committee file names.
     pub(crate) listed_relays: Vec<String>,
 }
 

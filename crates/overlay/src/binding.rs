@@ -32,7 +32,7 @@ const CLIENT_TIMERS: Timers = Timers {
 /// Replicas stay connected all day, and iroh probes even the unused path through the relay, so they
 /// use its longest interval. The path in use carries a message every four seconds anyway (T8).
 /// All replicas need the same interval, or only one end probes the unused path, and it expires.
-/// Clients and older programs give up sooner, but send their own probes.
+/// Clients give up sooner, but send their own probes.
 const REPLICA_TIMERS: Timers = Timers {
     keep_alive: Duration::from_secs(5),
     path_idle: Duration::from_secs(6),

@@ -2,8 +2,8 @@
 //!
 //! Each list travels on a unidirectional stream, with one record per line. Members without a relay
 //! add the addresses at which they see other endpoints, in the format of [`Peers`]. Those unsigned
-//! lines lead to machines that have no record: joining machines, and replicas of earlier releases,
-//! which skip the records. If enough members agree, they also correct an outdated record.
+//! lines lead to machines that have no record, such as joining machines. If enough members agree,
+//! they also correct an outdated record.
 
 use crate::connections::key_of;
 use crate::peers::Peers;

@@ -1,6 +1,6 @@
 //! A replica's configuration, which is fixed at startup.
 
-use outvote_types::{Committee, EngineRules, EpochBase, ReplicaId};
+use outvote_types::{Committee, EpochBase, ReplicaId};
 
 /// A replica's identity, committee and tuning.
 #[derive(Clone, Debug)]
@@ -47,11 +47,8 @@ pub struct Tunables {
     /// How long the replica must be idle before it offers the slow pace (T8), in microseconds. With
     /// `None` it sends no PACE, and so keeps the whole cluster at the normal pace.
     pub idle_after_us: Option<u64>,
-    /// The latest version of the engine's rules that the replica approves (M13). With version 1 it
-    /// sends no approval, like an older program, and so keeps the whole cluster at that version.
-    pub engine_rules_max: EngineRules,
     /// The number of unverified client signatures from which a follower may leave a proposal to its
-    /// verifiers (C21). With `None` it verifies every proposal, like an older program.
+    /// verifiers (C21). With `None` it verifies every proposal.
     pub delegation_signatures_min: Option<usize>,
     /// The part of the wait for a proposal's verifiers that allows for the network (C21), in
     /// microseconds.
@@ -75,7 +72,6 @@ impl Default for Tunables {
             time_ahead_us: 100_000,
             lease_slots: 256,
             idle_after_us: None,
-            engine_rules_max: EngineRules::V1,
             delegation_signatures_min: None,
             delegation_slack_us: 1_000,
         }

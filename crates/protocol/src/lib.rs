@@ -32,7 +32,6 @@ mod agreement;
 mod durable;
 
 mod delegation;
-mod engine_rules;
 mod leadership;
 mod logic;
 mod requests;

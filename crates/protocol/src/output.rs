@@ -8,9 +8,9 @@ use alloc::vec::Vec;
 use outvote_types::fetch::Fetch;
 use outvote_types::vote::Certificate;
 use outvote_types::{
-    Batch, CheckpointCertificate, CheckpointVote, Digest, EngineApproval, EpochChangeProof, Evidence, Hashed,
-    Header, Heartbeat, Message, NewViewBody, Nonce, OrderedBlock, PublicKey, Rank, ReplicaId, Sequence,
-    SignedHeader, Suspect, TimeoutCertificate, View, ViewChangeHead, Vote, WallTime,
+    Batch, CheckpointCertificate, CheckpointVote, Digest, EpochChangeProof, Evidence, Hashed, Header,
+    Heartbeat, Message, NewViewBody, Nonce, OrderedBlock, PublicKey, Rank, ReplicaId, Sequence, SignedHeader,
+    Suspect, TimeoutCertificate, View, ViewChangeHead, Vote, WallTime,
 };
 
 /// The ID of one write to the log. Tickets increase, and writes become durable in ticket order.
@@ -74,8 +74,6 @@ pub enum Draft {
     Checkpoint(CheckpointVote),
     /// A request for missing data, to be signed.
     Fetch(Fetch),
-    /// An approval of a version of the engine's rules, to be signed.
-    EngineApproval(EngineApproval),
     /// A message that needs no new signature, such as a certificate, a retransmission, evidence,
     /// relayed requests or data.
     Ready(Box<Message>),

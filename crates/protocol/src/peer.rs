@@ -101,16 +101,11 @@ impl Replica {
         let now = self.now;
         let Some(state) = self.peers.get_mut(peer.index()) else { return };
         let was_up = core::mem::replace(&mut state.up, up);
-        // T9: the next connection may lead to an older program.
+        // T9: the next connection may lead to a restarted process, which expects heartbeats.
         state.pace = Pace::Normal;
-        if was_up {
-            // M13: a new connection can replace the previous one without a report that it closed.
-            self.engine.forget_approval(peer);
-        }
         if up {
             state.down_since = None;
             self.remind(peer);
-            self.greet_with_engine_rules(peer);
             // T3, T6: resend the messages that may have been lost with the old connection.
             self.send_status(Recipients::One(peer));
             self.resend_to(Recipients::One(peer));

@@ -4,9 +4,10 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
+use outvote_types::limits::MAX_REPLICAS;
 use outvote_types::{
-    Block, Certificate, CheckpointCertificate, Digest, EngineCertificate, Epoch, EpochBase, Evidence,
-    NewView, Rank, Sequence, SignedHeader, TimeoutCertificate, View,
+    Block, BoundedVec, Certificate, CheckpointCertificate, Digest, Epoch, EpochBase, Evidence, NewView, Rank,
+    Sequence, Signature, SignedHeader, TimeoutCertificate, View,
 };
 
 /// The proof that allowed a replica to enter its view. It is forwarded to lagging replicas.
@@ -105,9 +106,9 @@ pub enum Record {
     },
     /// This key must never vote again, for example because the disk is an old copy (D18).
     Retired,
-    /// All replicas have approved a version of the engine's rules (M14). An older program cannot
-    /// decode this record, so it refuses to start instead of meeting blocks that it cannot read.
-    EngineCertificate(EngineCertificate),
+    /// A version of the engine's rules, with every replica's approval. Stored logs contain this
+    /// record. It is never written, and has no effect.
+    EngineCertificate(u8, BoundedVec<Signature, MAX_REPLICAS>),
 }
 
 /// The first byte of an encoded [`Record::Block`].

@@ -4,7 +4,6 @@ use crate::agreement::{Chain, CurrentView, EpochEnd, EvidenceStore, Mode, Slots}
 use crate::catch_up::{CatchUp, Checkpoints};
 use crate::config::Config;
 use crate::durable::{Disk, EpochEntry, Lock, OwnStatements};
-use crate::engine_rules::EngineUpgrade;
 use crate::input::Input;
 use crate::leadership::{Pacing, Performance, Tenure, Timers, ViewChangeState};
 use crate::logic::LogicState;
@@ -64,7 +63,6 @@ pub struct Replica {
     pub(crate) linked_since: Instant,
     pub(crate) timers: Timers,
     pub(crate) pacing: Pacing,
-    pub(crate) engine: EngineUpgrade,
     pub(crate) logic: LogicState,
     /// Whether the process is shutting down, in which case it stops leading (D10).
     pub(crate) is_leaving: bool,
@@ -182,13 +180,7 @@ impl Replica {
             self.remember_statements(&message);
             self.on_heard(from, &message);
             if let Some(entering) = &mut self.entering
-                && !matches!(
-                    message,
-                    Message::Status(_)
-                        | Message::Reminder(_)
-                        | Message::EngineApproval(_)
-                        | Message::EngineCertificate(_)
-                )
+                && !matches!(message, Message::Status(_) | Message::Reminder(_))
             {
                 return entering.put_off(from, message);
             }
@@ -212,8 +204,6 @@ impl Replica {
             Message::NewView(new_view) => self.on_new_view(from, *new_view),
             Message::Heartbeat(_) => {}
             Message::Pace(pace) => self.on_pace(from, pace),
-            Message::EngineApproval(approval) => self.on_engine_approval(from, &approval),
-            Message::EngineCertificate(certificate) => self.on_engine_certificate(certificate),
             Message::Status(status) => self.on_status(from, status.body),
             Message::Checkpoint(vote) => self.on_checkpoint(*vote),
             Message::Stable(certificate) => self.on_stable(certificate),
@@ -253,7 +243,6 @@ impl Replica {
             pending: self.pending(),
             view_changes: self.view_change.views_entered,
             diverged: self.checkpoints.diverged,
-            engine_rules: self.engine.version(),
         }
     }
 
@@ -274,8 +263,7 @@ impl Replica {
     #[must_use]
     pub fn may_sign(&self, draft: &Draft) -> bool {
         // D17, D18: these messages need no right to vote, so observers send them too.
-        let is_free =
-            matches!(draft, Draft::Status(_) | Draft::Fetch(_) | Draft::EngineApproval(_) | Draft::Ready(_));
+        let is_free = matches!(draft, Draft::Status(_) | Draft::Fetch(_) | Draft::Ready(_));
         is_free || self.may_vote()
     }
 

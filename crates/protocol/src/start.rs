@@ -5,7 +5,6 @@ use crate::agreement::{Chain, CurrentView, EpochEnd, EvidenceStore, Slots};
 use crate::catch_up::{CatchUp, Checkpoints};
 use crate::config::Config;
 use crate::durable::{Disk, Lock, LogContents, OwnStatements};
-use crate::engine_rules::EngineUpgrade;
 use crate::leadership::{Pacing, Performance, Tenure, Timers, ViewChangeState};
 use crate::logic::LogicState;
 use crate::output::Output;
@@ -113,7 +112,6 @@ impl Replica {
             linked_since: now,
             timers: Timers::new(now, &config.tunables),
             pacing: Pacing::new(now),
-            engine: EngineUpgrade::new(found.engine_certificate.take()),
             logic: LogicState::default(),
             is_leaving: false,
             is_disk_stuck: false,

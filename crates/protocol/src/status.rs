@@ -1,6 +1,6 @@
 //! A summary of a replica's state, for monitoring and tests.
 
-use outvote_types::{Digest, EngineRules, Rank, ReplicaId, Sequence, View, WallTime};
+use outvote_types::{Digest, Rank, ReplicaId, Sequence, View, WallTime};
 
 /// A summary of a replica's consensus state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,6 +39,4 @@ pub struct Status {
     pub view_changes: u64,
     /// Whether the state differs from the other replicas' and is being repaired.
     pub diverged: bool,
-    /// The version of the engine's rules that all replicas are known to have approved (M13).
-    pub engine_rules: EngineRules,
 }

@@ -45,8 +45,6 @@ impl Replica {
             }
             Message::Heartbeat(heartbeat) => heartbeat.body.view == view && heartbeat.body.replica == from,
             Message::Pace(_) => self.config.tunables.idle_after_us.is_some(),
-            Message::EngineApproval(approval) => self.is_engine_approval_useful(from, approval.body),
-            Message::EngineCertificate(certificate) => self.is_engine_certificate_useful(certificate),
             Message::Status(status) => status.body.replica == from,
             Message::Checkpoint(vote) => vote.body.sequence > self.checkpoints.stable_sequence(),
             Message::Stable(certificate) => certificate.sequence > self.checkpoints.stable_sequence(),

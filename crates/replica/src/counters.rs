@@ -25,8 +25,6 @@ pub enum MessageType {
     Data,
     Reminder,
     Pace,
-    EngineApproval,
-    EngineCertificate,
 }
 
 impl MessageType {
@@ -52,8 +50,6 @@ impl MessageType {
             Message::Data(_) => Self::Data,
             Message::Reminder(_) => Self::Reminder,
             Message::Pace(_) => Self::Pace,
-            Message::EngineApproval(_) => Self::EngineApproval,
-            Message::EngineCertificate(_) => Self::EngineCertificate,
         }
     }
 
@@ -79,14 +75,12 @@ impl MessageType {
             Self::Data => "data",
             Self::Reminder => "reminder",
             Self::Pace => "pace",
-            Self::EngineApproval => "engine_approval",
-            Self::EngineCertificate => "engine_certificate",
         }
     }
 }
 
 /// The number of message types.
-const TYPES: usize = MessageType::EngineCertificate as usize + 1;
+const TYPES: usize = MessageType::Pace as usize + 1;
 
 /// Totals since startup, which only increase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -52,8 +52,6 @@ pub fn describe_message(message: &Message) -> String {
         Message::Data(d) => data(d),
         Message::Reminder(r) => reminder(r),
         Message::Pace(pace) => format!("PACE {pace:?}"),
-        Message::EngineApproval(m) => format!("ENGINE APPROVAL {}", m.body.version.number()),
-        Message::EngineCertificate(c) => format!("ENGINE CERTIFICATE {}", c.version.number()),
     }
 }
 

@@ -98,7 +98,6 @@ impl Signer {
             Draft::Status(status) => Message::Status(self.sign(status)),
             Draft::Checkpoint(vote) => Message::Checkpoint(self.sign(vote).into()),
             Draft::Fetch(fetch) => Message::Fetch(self.sign(fetch)),
-            Draft::EngineApproval(approval) => Message::EngineApproval(self.sign(approval)),
             Draft::Ready(message) => *message,
         }
     }

@@ -42,5 +42,5 @@ pub use outvote_client::{
     BlockStream, Client, ClientBuilder, ClientConfig, ClientError, Committed, CommittedBlock,
     ConnectionState, ExecuteError, Executed, Execution, OperationResult, Outbox, OutboxError, OutboxEvent,
     Outcome, PendingExecution, QueryResponse, Rejected, Relay, RelayError, RequestId, StoredRequest,
-    Submission, SubmitError, SubmitResult, Watch, WatchError,
+    Submission, SubmitError, SubmitResult, VersionMismatch, Watch, WatchError,
 };

@@ -30,7 +30,6 @@ mod salt;
 mod session_state;
 mod timers;
 
-mod nesting;
 mod outcome_lookup;
 mod pool;
 mod pool_epochs;

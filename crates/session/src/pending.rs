@@ -68,8 +68,6 @@ pub(crate) struct Pending {
     pub(crate) is_batch: bool,
     /// R13: whether no other client with the same key can have sent the same request.
     pub(crate) is_distinct: bool,
-    /// M17: whether this pool signed the request in the nested form, and so can sign the flat one.
-    pub(crate) is_nested_here: bool,
     /// The time at which the caller submitted or last retried the request.
     pub(crate) launched: Instant,
     /// The time at which the request is reported as pending.
@@ -130,7 +128,6 @@ impl Pending {
             digest,
             is_batch: false,
             is_distinct: false,
-            is_nested_here: false,
             launched: never,
             deadline: never,
             broadcast_at: never,

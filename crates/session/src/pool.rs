@@ -3,7 +3,6 @@
 use crate::fetch_receipt::ReceiptRequest;
 use crate::jitter::Jitter;
 use crate::links::Links;
-use crate::nesting::Nesting;
 use crate::next_nonce::NextNonce;
 use crate::outcome_lookup::OutcomeLookup;
 use crate::output::{Output, RequestId, SubmitError};
@@ -39,7 +38,6 @@ pub struct Pool {
     pub(crate) next_nonces: BTreeMap<PublicKey, NextNonce>,
     pub(crate) queries: BTreeMap<u64, Query>,
     pub(crate) reads: Reads,
-    pub(crate) nesting: Nesting,
     pub(crate) round_trip: RoundTrip,
     /// R13: the value that makes this pool's requests distinct.
     salt: Option<[u8; 16]>,
@@ -95,7 +93,6 @@ impl Pool {
             next_nonces: BTreeMap::new(),
             queries: BTreeMap::new(),
             reads: Reads::default(),
-            nesting: Nesting::default(),
             round_trip: RoundTrip::default(),
             salt: None,
             salts_all: false,
@@ -206,18 +203,16 @@ impl Pool {
         session: &PublicKey,
         operations: Vec<Operation>,
     ) -> Result<RequestId, SubmitError> {
-        let is_nested = self.choose_nesting(now, operations.len());
         let state = self.sessions.get_mut(session).ok_or(SubmitError::UnknownSession)?;
         if self.salts_all {
             state.unsalted = Unsalted::default();
         }
         let domain = *self.verifier.keyring().client_domain();
         let (request, is_distinct) =
-            state.sign(&domain, operations, self.tunables.in_flight, self.salt.as_ref(), is_nested)?;
+            state.sign(&domain, operations, self.tunables.in_flight, self.salt.as_ref())?;
         let request_id = RequestId { session: *session, nonce: request.body.nonce };
         let pending = state.admit(request)?;
         (pending.is_distinct, pending.is_reported_pending) = (is_distinct, false);
-        pending.is_nested_here |= is_nested;
         self.launch(now, request_id);
         Ok(request_id)
     }
@@ -282,7 +277,6 @@ impl Pool {
             self.on_connected(peer);
         } else {
             self.requests.remove(&peer);
-            self.nesting.replicas.remove(&peer);
             self.forget_watch(peer);
         }
         // Some requests may have gone only to the lost replica, or to too few replicas, so resend

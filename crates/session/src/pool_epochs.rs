@@ -20,7 +20,6 @@ impl Pool {
         // them.
         self.outputs.retain(|output| !matches!(output, Output::Send { .. }));
         self.requests.clear();
-        self.nesting.replicas.clear();
         self.lock_requests.clear();
         self.locks_outstanding.clear();
         self.outcome_lookups.clear();

@@ -97,8 +97,6 @@ impl Pool {
         else {
             return;
         };
-        // An older replica responds that it has no such report, which does not parse as a
-        // statement.
         let Ok(signed) = serde_json::from_slice::<SignedStatement>(json) else { return };
         let Some(statement) =
             decode(&signed.body.0).ok().filter(|body: &StatusStatement| body.replica == from)

@@ -224,13 +224,17 @@ impl Pool {
             pending.resend_at = after_ms(now, self.jitter.around(pending.backoff_ms));
         }
         if is_due || is_resend {
-            if pending.is_sent {
-                // M17: the replicas may have dropped a nested request, because a new epoch began.
-                self.flatten(request_id);
-            }
             self.send(request_id, is_resend);
         }
         self.rearm(request_id);
+    }
+
+    /// Queues a pending request for `to`.
+    fn queue_request(&mut self, to: ReplicaId, request_id: RequestId) {
+        let state = self.sessions.get(&request_id.session);
+        if let Some(pending) = state.and_then(|state| state.pending.get(&request_id.nonce)) {
+            self.requests.entry(to).or_default().push(pending.request.clone());
+        }
     }
 
     /// R3: reports the request as pending, which is not an error. The pool keeps the request, so

@@ -12,6 +12,10 @@ use outvote_types::{BoundedVec, Domain, Instant, Nonce, Operation, PublicKey, Re
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// M17: the fewest operations for which the nested form is used. It costs about 20 SHA-256
+/// compressions per request, and saves about four per operation.
+const NESTED_OPERATIONS_MIN: usize = 16;
+
 /// Maximum number of outcomes that arrived after their deadline and are kept until the caller
 /// retries.
 const MAX_LATE_OUTCOMES: usize = 64;
@@ -130,7 +134,6 @@ impl SessionState {
         mut operations: Vec<Operation>,
         in_flight: u64,
         salt: Option<&[u8; 16]>,
-        is_nested: bool,
     ) -> Result<(Request, bool), SubmitError> {
         let nonce = self.room(in_flight)?;
         if operations.is_empty() {
@@ -140,17 +143,9 @@ impl SessionState {
             || salt.is_some_and(|salt| add_salt(&*self.signer, domain, nonce, &mut operations, salt));
         let operations = BoundedVec::new(operations).ok_or(SubmitError::TooLarge)?;
         let body = RequestBody { session: self.key, nonce, operations };
-        let sign = if is_nested { sign_nested_request } else { sign_request };
+        let sign =
+            if body.operations.len() >= NESTED_OPERATIONS_MIN { sign_nested_request } else { sign_request };
         Ok((sign(&*self.signer, domain, body), is_distinct))
-    }
-
-    /// M17: signs a request that `sign` nested again, in the flat form. Its ID stays the same, so
-    /// replicas treat the two as copies of one request.
-    pub(crate) fn flatten(&mut self, domain: &Domain, nonce: Nonce) {
-        if let Some(pending) = self.pending.get_mut(&nonce).filter(|pending| pending.is_nested_here) {
-            pending.request = sign_request(&*self.signer, domain, RequestBody::clone(&pending.request.body));
-            pending.is_nested_here = false;
-        }
     }
 
     /// Adds a signed request to the session's requests in flight.

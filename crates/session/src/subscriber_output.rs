@@ -20,7 +20,6 @@ impl CommittedBlock {
     /// rejected, duplicated or ordered too early.
     ///
     /// Replicas stream a query that went through consensus as rejected with the code `withheld`.
-    /// Replicas of earlier releases stream it as applied, with its response.
     pub fn applied(&self) -> impl Iterator<Item = &StreamedOperation> {
         self.operations.iter().filter(|operation| operation.leaf.kind == ResultKind::Applied)
     }

@@ -164,8 +164,10 @@ impl Listener {
         let to_text = |error: std::io::Error| error.to_string();
         let socket = Socket::over(socket, &self.shared.limits).map_err(to_text)?;
         let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await.map_err(to_text)?;
-        let is_member =
-            start.client_hello().alpn().is_some_and(|mut all| all.any(|item| item == REPLICA_ALPN));
+        let (is_member, checked) = {
+            let offered: Vec<&[u8]> = start.client_hello().alpn().into_iter().flatten().collect();
+            (offered.contains(&REPLICA_ALPN), self.side.check_client(&offered))
+        };
         if is_member {
             let stream = start.into_stream(self.side.replicas.clone()).await.map_err(|error| {
                 match self.side.pinned.take_refused() {
@@ -179,6 +181,12 @@ impl Listener {
         }
         if self.clients.is_none() {
             return Err("this node does not accept clients".into());
+        }
+        if let Err(refusal) = checked {
+            if let Some(config) = refusal.config {
+                start.into_stream(config).await.map_err(to_text)?;
+            }
+            return Err(refusal.reason.into());
         }
         let place = self.admission.client(remote.ip()).ok_or("too many clients")?;
         let mut stream = start.into_stream(self.side.clients.clone()).await.map_err(to_text)?;

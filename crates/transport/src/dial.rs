@@ -8,6 +8,7 @@ use crate::limits::Limits;
 use crate::overlay::Overlay;
 use crate::socket::Socket;
 use crate::tls::ClientSide;
+use crate::wire_version::VersionMismatch;
 use outvote_types::PublicKey;
 use rustls::pki_types::ServerName;
 use std::io;
@@ -90,6 +91,11 @@ pub(crate) async fn secure(
         .connect(name, socket)
         .await
         .map_err(|error| explain(address, side, ours, error))?;
+    // M18: the handshake is complete, so the replica's key has signed the selected protocol.
+    let selected = stream.get_ref().1.alpn_protocol();
+    if let Some(mismatch) = VersionMismatch::BOTH.into_iter().find(|one| Some(one.alpn()) == selected) {
+        return Err(TransportError::OtherVersion { address: address.into(), mismatch });
+    }
     let read_bytes = if ours.is_some() { LINK_READ_BYTES } else { CLIENT_READ_BYTES };
     stream.get_mut().0.trust(read_bytes);
     Ok(TlsStream::Client(stream))

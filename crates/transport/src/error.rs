@@ -1,5 +1,6 @@
 //! Transport errors, with messages that tell the operator how to fix the problem.
 
+use crate::wire_version::VersionMismatch;
 use outvote_types::{PublicKey, ReplicaId};
 use std::io;
 use std::net::SocketAddr;
@@ -89,6 +90,14 @@ pub enum TransportError {
         /// The reason for the rejection.
         why: String,
     },
+    /// The replica has proved its key, but has another wire version than this client (M18).
+    #[error("{address} {}", .mismatch.describe())]
+    OtherVersion {
+        /// The dialled address.
+        address: String,
+        /// How the replica's version differs.
+        mismatch: VersionMismatch,
+    },
     /// Two processes are running with the peer's key, and this connection led to the one that must
     /// exit.
     #[error(
@@ -141,6 +150,15 @@ pub enum TransportError {
 }
 
 impl TransportError {
+    /// Returns how the replica's wire version differs, if that is why it refused this client.
+    #[must_use]
+    pub const fn version_mismatch(&self) -> Option<VersionMismatch> {
+        match self {
+            Self::OtherVersion { mismatch, .. } => Some(*mismatch),
+            _ => None,
+        }
+    }
+
     /// Whether the other end was reached, and ended or rejected the handshake.
     pub(crate) const fn is_rejection(&self) -> bool {
         matches!(self, Self::Refused { .. } | Self::TurnedAway { .. } | Self::NotOurs { .. })

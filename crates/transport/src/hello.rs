@@ -1,12 +1,10 @@
-//! The greeting that two replicas exchange after the TLS handshake. It identifies the cluster and
-//! the connection's class.
+//! The greeting that two replicas exchange after the TLS handshake. It identifies the wire version,
+//! the cluster and the connection's class.
 
 use crate::identity::{ClusterIdentity, PARTS_BYTES};
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
-/// The version of the greeting format.
-const VERSION: u8 = 3;
 /// The size of a greeting after its version byte: the class, the cluster digest, and the digests of
 /// the committee's parts.
 const HELLO_BYTES: usize = 1 + 32 + PARTS_BYTES;
@@ -55,7 +53,11 @@ impl HelloRejection {
     /// Describes the rejection in a way that either side can log.
     pub(crate) fn describe(&self) -> String {
         match self {
-            Self::OtherVersion => "it speaks another version of the protocol".into(),
+            Self::OtherVersion => {
+                "it runs a release of Outvote with another wire version, so the two connect only once both \
+                 are upgraded (the operator command `status` names the machines that must act)"
+                    .into()
+            }
             Self::OtherCluster(parts) if parts.contains(&"epoch") && parts.contains(&"genesis_salt") => {
                 "it is in another epoch, because one of the two nodes has not applied a membership \
                  change yet"
@@ -84,7 +86,7 @@ pub async fn greet<S: AsyncRead + AsyncWrite + Unpin>(
     class: Class,
     ours: &ClusterIdentity,
 ) -> io::Result<Result<(), HelloRejection>> {
-    let mut hello = vec![VERSION, class as u8];
+    let mut hello = vec![ours.wire_version, class as u8];
     hello.extend(ours.cluster.0);
     hello.extend(ours.to_bytes());
     stream.write_all(&hello).await?;
@@ -131,8 +133,8 @@ async fn check_hello<S: AsyncRead + Unpin>(
     ours: &ClusterIdentity,
     is_theirs_to_dial: bool,
 ) -> io::Result<Result<Class, HelloRejection>> {
-    // Check the version before reading more, because another version's greeting may be shorter.
-    if stream.read_u8().await? != VERSION {
+    // M18: check the version before reading more, because another version's greeting may differ.
+    if stream.read_u8().await? != ours.wire_version {
         return Ok(Err(HelloRejection::OtherVersion));
     }
     let mut hello = [0; HELLO_BYTES];

@@ -1,5 +1,6 @@
 //! Identifies a replica's cluster, and finds the parts in which two committees differ.
 
+use crate::wire_version::WIRE_VERSION;
 use outvote_types::committee::COMMITTEE_PARTS;
 use outvote_types::{Committee, Digest};
 
@@ -12,6 +13,8 @@ pub(crate) const PARTS_BYTES: usize = COMMITTEE_PARTS * PART_BYTES;
 /// The digest of a committee, together with the digests of its parts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterIdentity {
+    /// This program's [`WIRE_VERSION`]. Replicas and clients with another one are rejected (M18).
+    pub wire_version: u8,
     /// The committee's digest. Connections between different clusters or epochs are rejected, even
     /// if a key belongs to both.
     pub cluster: Digest,
@@ -23,7 +26,7 @@ impl From<&Committee> for ClusterIdentity {
     fn from(committee: &Committee) -> Self {
         // H19: only replicas of the same epoch may connect. In epoch 0, this digest is the cluster
         // ID.
-        Self { cluster: committee.config_digest(), parts: committee.parts() }
+        Self { wire_version: WIRE_VERSION, cluster: committee.config_digest(), parts: committee.parts() }
     }
 }
 

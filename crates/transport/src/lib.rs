@@ -21,6 +21,7 @@ pub mod key;
 #[doc(hidden)]
 pub mod pem;
 pub mod tls;
+mod wire_version;
 
 mod carrier;
 mod connector;
@@ -70,3 +71,4 @@ pub use limits::Limits;
 pub use links::{Links, LinksConfig, PeerAddress};
 pub use peer_sender::{PeerSender, PeerState};
 pub use socket::{Port, bind};
+pub use wire_version::{VersionMismatch, WIRE_VERSION};

@@ -404,7 +404,7 @@ impl Links {
             started: Instant::now(),
         });
         let keys: Vec<_> = members.iter().map(|member| member.link_key).collect();
-        let side = ServerSide::new(key, &keys)?;
+        let side = ServerSide::new(key, &keys, shared.cluster.wire_version)?;
         if let Some(overlay) = connector.overlay() {
             overlay.set_members(&keys);
         }

@@ -23,7 +23,10 @@ impl Handshakes {
     /// Fails if the key cannot be used for TLS.
     pub fn new(key: &LinkKey, members: &[PublicKey]) -> Result<Self, rustls::Error> {
         let expected = members.first().copied().unwrap_or_default();
-        Ok(Self { listens: ServerSide::new(key, members)?, dials: ClientSide::new(expected, Some(key))? })
+        Ok(Self {
+            listens: ServerSide::new(key, members, crate::WIRE_VERSION)?,
+            dials: ClientSide::new(expected, Some(key))?,
+        })
     }
 
     /// Returns the dialling side's ClientHello.

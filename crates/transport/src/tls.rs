@@ -2,6 +2,7 @@
 //! or expiry dates.
 
 use crate::key::{LinkKey, key_of};
+use crate::wire_version::{VersionMismatch, client_alpn, client_version};
 use outvote_types::PublicKey;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{AlwaysResolvesClientRawPublicKeys, Resumption};
@@ -18,10 +19,10 @@ use rustls::{
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
+pub use crate::wire_version::CLIENT_ALPN;
+
 /// The ALPN protocol name for connections between replicas.
 pub const REPLICA_ALPN: &[u8] = b"outvote-replica/1";
-/// The ALPN protocol name for connections from clients.
-pub const CLIENT_ALPN: &[u8] = b"outvote-client/1";
 
 /// Returns a provider with a single cipher suite that prefers the hybrid post-quantum key exchange.
 fn provider() -> Arc<CryptoProvider> {
@@ -130,13 +131,14 @@ impl ClientCertVerifier for Pinned {
 pub(crate) struct ServerSide {
     pub(crate) replicas: Arc<ServerConfig>,
     pub(crate) clients: Arc<ServerConfig>,
+    wire_version: u8,
     pub(crate) pinned: Arc<Pinned>,
 }
 
 impl ServerSide {
     /// Creates both configurations. Replicas must present a key from `members`. Clients present
     /// none, because they sign their requests.
-    pub(crate) fn new(key: &LinkKey, members: &[PublicKey]) -> Result<Self, Error> {
+    pub(crate) fn new(key: &LinkKey, members: &[PublicKey], wire_version: u8) -> Result<Self, Error> {
         let provider = provider();
         let pinned = Pinned::new(Some(members.iter().copied().collect()), &provider);
         let own = Arc::new(AlwaysResolvesServerRawPublicKeys::new(key.certified(&provider)?));
@@ -145,14 +147,42 @@ impl ServerSide {
         let mut replicas =
             builder()?.with_client_cert_verifier(pinned.clone()).with_cert_resolver(own.clone());
         let mut clients = builder()?.with_no_client_auth().with_cert_resolver(own);
-        for (config, alpn) in [(&mut replicas, REPLICA_ALPN), (&mut clients, CLIENT_ALPN)] {
-            config.alpn_protocols = vec![alpn.to_vec()];
+        for (config, alpn) in
+            [(&mut replicas, REPLICA_ALPN.to_vec()), (&mut clients, client_alpn(wire_version))]
+        {
+            config.alpn_protocols = vec![alpn];
             // F-N16: disable session resumption and early data, so that nothing can be replayed.
             config.send_tls13_tickets = 0;
             config.max_early_data_size = 0;
         }
-        Ok(Self { replicas: Arc::new(replicas), clients: Arc::new(clients), pinned })
+        Ok(Self { replicas: Arc::new(replicas), clients: Arc::new(clients), wire_version, pinned })
     }
+
+    /// M18: decides on a client that offers these protocol names.
+    pub(crate) fn check_client(&self, offered: &[&[u8]]) -> Result<(), ClientRefusal> {
+        let Some(version) = offered.first().and_then(|alpn| client_version(alpn)) else {
+            return Err(ClientRefusal { reason: "it is not an Outvote client", config: None });
+        };
+        let Some(own) = VersionMismatch::between(self.wire_version, version) else { return Ok(()) };
+        let reason = match own {
+            VersionMismatch::Older => "the client runs a newer release of Outvote: upgrade this replica",
+            VersionMismatch::Newer => "the client runs an older release of Outvote, and must be upgraded",
+        };
+        let config = offered.contains(&own.alpn()).then(|| {
+            let mut config = ServerConfig::clone(&self.clients);
+            config.alpn_protocols = vec![own.alpn().to_vec()];
+            Arc::new(config)
+        });
+        Err(ClientRefusal { reason, config })
+    }
+}
+
+/// Why a client is not served.
+pub(crate) struct ClientRefusal {
+    pub(crate) reason: &'static str,
+    /// The configuration for a handshake that tells the client, if it can be told. Any other client
+    /// gets no TLS alert, which it would take for a problem with a key.
+    pub(crate) config: Option<Arc<ServerConfig>>,
 }
 
 /// The dialling side's TLS configuration. It expects one server key, and presents its own key if it
@@ -184,8 +214,11 @@ impl ClientSide {
             }
             None => builder.with_no_client_auth(),
         };
-        let alpn = if own.is_some() { REPLICA_ALPN } else { CLIENT_ALPN };
-        config.alpn_protocols = vec![alpn.to_vec()];
+        let offered = match own {
+            Some(_) => vec![REPLICA_ALPN],
+            None => vec![CLIENT_ALPN, VersionMismatch::Older.alpn(), VersionMismatch::Newer.alpn()],
+        };
+        config.alpn_protocols = offered.into_iter().map(<[u8]>::to_vec).collect();
         config.resumption = Resumption::disabled();
         config.enable_early_data = false;
         config.enable_sni = false;

@@ -1,7 +1,7 @@
 //! The digest of a batch under each version of the engine's rules, and the encoding that tells a
 //! receiver which digest to compute (M12).
 
-use crate::block::{Batch, Block};
+use crate::block::Batch;
 use crate::bounded::BoundedVec;
 use crate::digest::Digest;
 use crate::engine_rules::EngineRules;
@@ -45,21 +45,8 @@ pub fn hashed(batch: Batch, version: EngineRules) -> Hashed<Batch> {
     Hashed::with_digest(batch, digest, version)
 }
 
-/// Returns the version that a program must support to decode these batches.
-#[must_use]
-pub fn version_of(batches: &[Hashed<Batch>]) -> EngineRules {
-    batches.iter().map(Hashed::version).max().unwrap_or(EngineRules::V1)
-}
-
-/// Returns the version that a program must support to decode `block`.
-#[must_use]
-pub fn version_of_block(block: &Block) -> EngineRules {
-    version_of(&block.batches)
-}
-
 /// Encodes a list of batches as a 16-bit count, 16 bits that mark the batches of version 2, and the
-/// batches. Without marks, this is the encoding of any other list. With marks, a program that knows
-/// only version 1 sees an excessive length, and so never computes a wrong digest.
+/// batches. Without marks, this is the encoding of any other list.
 ///
 /// A batch that is encoded outside such a list loses its version.
 pub(crate) fn write_list<W: Write>(batches: &Batches, writer: &mut W) -> Result<()> {
@@ -81,7 +68,7 @@ pub(crate) fn read_list<R: Read>(reader: &mut R) -> Result<Batches> {
     for index in 0..count {
         let version = if (marks >> index) & 1 == 1 { EngineRules::V2 } else { EngineRules::V1 };
         let batch = Batch::deserialize_reader(reader)?;
-        // M16: a batch of version 1 must be one that older programs can decode.
+        // M16: only version 2 has nested requests.
         if version == EngineRules::V1 && batch.requests.iter().any(nested::is_nested) {
             return Err(Error::new(ErrorKind::InvalidData, "a batch of version 1 has a nested request"));
         }

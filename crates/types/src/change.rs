@@ -25,7 +25,7 @@ const CHANGE_OF_MEMBERS: u8 = 1;
 
 /// H42: the bits of `expires` that hold a change's version.
 const VERSION_BITS: u64 = 0xFF << 56;
-/// The value of those bits in version 2. Older programs read it as a date after the year 6500.
+/// The value of those bits in version 2.
 const VERSION_2: u64 = 2 << 56;
 
 /// A membership change: the difference between the current committee and the next one.

@@ -12,7 +12,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// E15: the lowest nonce of a tick. No session gets near it, so a tick has the result "too far"
 /// (E6). It changes no state and never reaches the application.
 pub const FIRST_TICK_NONCE: Nonce = Nonce(1 << 63);
-/// C25: the lowest nonce of a checkpoint request. Older releases take the request for a plain tick.
+/// C25: the lowest nonce of a checkpoint request.
 pub const FIRST_CHECKPOINT_REQUEST_NONCE: Nonce = Nonce(3 << 62);
 
 /// A replica's statement of the state root that it computed after executing a block.

@@ -41,7 +41,7 @@ pub const MAX_FORWARDED_BYTES: usize = MAX_OPERATION_BYTES + 1024;
 pub const MAX_WATCHES: usize = 1024;
 /// Maximum size of a watched query in bytes.
 pub const MAX_WATCHED_QUERY_BYTES: usize = 4096;
-/// The name of the report `{"watches": true, "private": BOOLEAN, "nested": BOOLEAN}`. The replica
+/// The name of the report `{"private": BOOLEAN, "executed": BLOCK}`. The replica
 /// of a private application also sends it unasked, when a connection first names a session.
 pub const FEATURES_REPORT: &[u8] = b"features";
 /// The ID with which that report is requested and sent.
@@ -55,12 +55,11 @@ pub const MAX_LEAD: u16 = 256;
 /// lead.
 const ID_BITS: u32 = 48;
 /// R12: the flag in a query ID by which the client accepts a batched response
-/// ([`ToClient::Answers`]). A replica that predates the flag signs each response separately.
+/// ([`ToClient::Answers`]). Without it, a replica signs each response separately.
 pub const SHARES_SIGNATURE: u64 = 1 << (ID_BITS - 1);
 
 /// R11: returns a query ID that asks for a response at exactly block `min_sequence + lead`, so that
-/// all replicas respond from the same state. A replica that predates leads treats it as an ordinary
-/// ID and responds earlier.
+/// all replicas respond from the same state.
 #[must_use]
 pub fn id_with_lead(id: u64, lead: u16) -> u64 {
     id | u64::from(lead) << ID_BITS
@@ -145,9 +144,7 @@ pub enum ToReplica {
         /// The behaviour's name.
         behaviour: Blob<64>,
     },
-    /// Asks for information about membership changes. The response is [`ToClient::News`]. A replica
-    /// that predates membership changes closes the connection on receiving this message, `Gossip`
-    /// or `Copy`.
+    /// Asks for information about membership changes. The response is [`ToClient::News`].
     GetGossip {
         /// The first epoch for which the client wants the epoch change proof.
         from: Epoch,
@@ -158,18 +155,14 @@ pub enum ToReplica {
     /// A member's or learner's request to copy blocks or state. The response is
     /// [`ToClient::Copied`].
     Copy(alloc::boxed::Box<CopyRequest>),
-    /// Applies for membership with a join token. The response is [`ToClient::Applied`]. A replica
-    /// that predates join tokens closes the connection, and is not otherwise affected.
+    /// Applies for membership with a join token. The response is [`ToClient::Applied`].
     Apply(alloc::boxed::Box<JoinRequest>),
-    /// Uploads or downloads part of a blob. The response is [`ToClient::Blob`]. A replica that
-    /// predates blobs closes the connection.
+    /// Uploads or downloads part of a blob. The response is [`ToClient::Blob`].
     Blob(alloc::boxed::Box<BlobRequest>),
     /// A device's acknowledgement of push notifications, forwarded by the replica that received it.
-    /// The application decodes and authenticates it. It is not ordered, and there is no response. A
-    /// replica that predates notifications closes the connection, and is not otherwise affected.
+    /// The application decodes and authenticates it. It is not ordered, and there is no response.
     Seen(Blob<MAX_SEEN_BYTES>),
-    /// R15: proves a key for the rest of this connection. There is no response. A replica that
-    /// predates callers closes the connection on receiving this message or one of the next two.
+    /// R15: proves a key for the rest of this connection. There is no response.
     Introduce {
         /// The client's key.
         key: PublicKey,
@@ -193,13 +186,11 @@ pub enum ToReplica {
         id: u64,
     },
     /// A message from the application's routes on another replica, which the application decodes
-    /// and authenticates. It is not ordered, and there is no response. A replica that predates this
-    /// message closes the connection, and is not otherwise affected.
+    /// and authenticates. It is not ordered, and there is no response.
     Forwarded(Blob<MAX_FORWARDED_BYTES>),
     /// A client's message to the application's routes on this replica, which the application
     /// decodes and authenticates. It is not ordered. The response is a [`ToClient::Report`] with
-    /// the ID 0. A replica that predates this message, or whose application takes none, closes the
-    /// connection.
+    /// the ID 0. A replica whose application takes none closes the connection.
     RouteMessage(Blob<MAX_FORWARDED_BYTES>),
 }
 
@@ -291,7 +282,7 @@ impl Bundle {
 /// One executed operation in the stream of committed operations.
 ///
 /// An ordered query appears in the stream without its payload, as a rejection with the code
-/// `withheld`. Replicas of earlier releases stream it like any other operation, with its response.
+/// `withheld`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StreamedOperation {
     /// The operation's position among the block's result leaves.
@@ -452,13 +443,12 @@ pub enum ToClient {
     },
     /// This replica has no result yet for the request named in [`ToReplica::Ask`].
     NotYet(Hint),
-    /// The response to [`ToReplica::GetGossip`]. Never sent unsolicited, because older clients
-    /// cannot decode it.
+    /// The response to [`ToReplica::GetGossip`].
     News(alloc::boxed::Box<GossipResponse>),
     /// The response to [`ToReplica::Copy`].
     Copied(alloc::boxed::Box<CopyResponse>),
     /// Responses to several queries under one signature. Used only for queries that set
-    /// [`SHARES_SIGNATURE`], because older clients cannot decode it.
+    /// [`SHARES_SIGNATURE`].
     Answers {
         /// The replica's signature on the digests of all the queries and responses.
         outcomes: Signed<QueryResponses>,

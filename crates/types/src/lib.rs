@@ -70,7 +70,7 @@ pub use client::{ToClient, ToReplica};
 pub use codec::{DecodeError, decode, encode};
 pub use committee::{Committee, Member, Mode, Parameters};
 pub use digest::Digest;
-pub use engine_rules::{EngineApproval, EngineCertificate, EngineRules};
+pub use engine_rules::EngineRules;
 pub use epoch_change::{EpochBase, EpochChangeError, EpochChangeProof};
 pub use evidence::{Evidence, Rule};
 pub use fetch::{Data, Fetch, Snapshot};

@@ -4,7 +4,6 @@ use crate::batch_digest;
 use crate::block::{Batch, Header, SignedHeader};
 use crate::bounded::BoundedVec;
 use crate::checkpoint::{CheckpointCertificate, CheckpointVote};
-use crate::engine_rules::{EngineApproval, EngineCertificate};
 use crate::evidence::Evidence;
 use crate::fetch::{Data, Fetch};
 use crate::hashed::Hashed;
@@ -141,12 +140,8 @@ pub enum Message {
     Data(Data),
     /// The receiver's own highest signed statements, which let it detect that it has lost data.
     Reminder(Box<Reminder>),
-    /// The sender's pace. Older programs cannot decode this message, and ignore it.
+    /// The sender's pace.
     Pace(Pace),
-    /// The sender's approval of a version of the engine's rules. Older programs ignore it too.
-    EngineApproval(Signed<EngineApproval>),
-    /// Every replica's approval of a version of the engine's rules.
-    EngineCertificate(EngineCertificate),
 }
 
 const _: () = assert!(size_of::<Message>() <= 128, "a larger message would need a memcpy call to move");

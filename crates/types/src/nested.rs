@@ -4,9 +4,8 @@
 //! for its payload. The nested form needs between one and two, because it names the session and
 //! the nonce once, and because a node with four children wastes less padding than one with two.
 //!
-//! Both forms of a request have the same ID, and execute alike. A client can therefore send a
-//! request again in the flat form, which every replica accepts. Older programs cannot verify the
-//! receipts of the nested form, so the session's signature covers the choice.
+//! Both forms of a request have the same ID, and execute alike. Their receipts differ, so the
+//! session's signature covers the choice.
 
 use crate::block::Block;
 use crate::bounded::BoundedVec;
@@ -23,8 +22,7 @@ use alloc::vec::Vec;
 use borsh::io::{Error, ErrorKind, Read, Result, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The bit that marks the nested form in a request's encoded number of operations. A program that
-/// knows only the flat form sees an excessive length.
+/// The bit that marks the nested form in a request's encoded number of operations.
 pub const MARK: u32 = 1 << 31;
 /// The number of children of a node in a request's tree.
 const WIDTH: usize = 4;

@@ -65,9 +65,10 @@ impl<D: Disk> ReplicaLog<D> {
                 certificate.sequence >= below
             }
             Record::Justification(proof) => voting.is_none_or(|voting| proof.view() >= voting.view),
-            Record::Block(_) | Record::Evidence(_) | Record::Retired | Record::EngineCertificate(_) => true,
+            Record::Block(_) | Record::Evidence(_) | Record::Retired => true,
             // The storage layer starts each segment with the voting state.
             Record::Promise(_) => false,
+            Record::EngineCertificate(..) => false,
         };
         // Checkpoints and interrupted erasures write records again. Only the last copy stays.
         let mut seen = BTreeSet::new();

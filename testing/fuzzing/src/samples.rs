@@ -7,10 +7,10 @@ use outvote_types::committee::{Member, Mode, Parameters};
 use outvote_types::fetch::{Data, Fetch, Snapshot};
 use outvote_types::{
     Author, Batch, Blob, Block, BoundedVec, Certificate, CheckpointCertificate, CheckpointVote, Committee,
-    Digest, Domain, EngineApproval, EngineCertificate, EngineRules, Epoch, Evidence, Hashed, Header,
-    Heartbeat, Message, NewView, NewViewBody, Nonce, Operation, Phase, Prepare, Propose, Rank, Reminder,
-    ReplicaId, Request, RequestBody, Sequence, Signable, Signature, Signed, SignedHeader, Status, Suspect,
-    TimeoutCertificate, View, ViewChange, ViewChangeHead, Vote, WallTime, batch_digest, merkle,
+    Digest, Domain, EngineRules, Epoch, Evidence, Hashed, Header, Heartbeat, Message, NewView, NewViewBody,
+    Nonce, Operation, Phase, Prepare, Propose, Rank, Reminder, ReplicaId, Request, RequestBody, Sequence,
+    Signable, Signature, Signed, SignedHeader, Status, Suspect, TimeoutCertificate, View, ViewChange,
+    ViewChangeHead, Vote, WallTime, batch_digest, merkle,
 };
 
 /// The seed of the samples' keys.
@@ -254,21 +254,19 @@ pub fn messages() -> Vec<Message> {
     all.extend(evidence().into_iter().map(|proof| Message::Evidence(proof.into())));
     all.extend(fetches().into_iter().map(|fetch| Message::Fetch(signed(fetch))));
     all.extend(data().into_iter().map(Message::Data));
-    all.push(Message::EngineApproval(engine_approval(1)));
-    all.push(Message::EngineCertificate(engine_certificate()));
     all.push(Message::Data(Data::Block(Box::new(block_of_both_versions()))));
     all
 }
 
-fn engine_approval(replica: u16) -> Signed<EngineApproval> {
-    signed(EngineApproval { version: EngineRules::V2, replica: ReplicaId(replica) })
-}
-
-/// Every member's approval of version 2 of the engine's rules.
+/// Every member's approval of version 2 of the engine's rules, as stored logs have it.
 #[must_use]
-pub fn engine_certificate() -> EngineCertificate {
-    let signatures = (0..4).map(|replica| engine_approval(replica).signature).collect();
-    EngineCertificate { version: EngineRules::V2, signatures: bounded_list(signatures) }
+pub fn engine_approvals() -> BoundedVec<Signature, { outvote_types::limits::MAX_REPLICAS }> {
+    let approve = |replica: u8| {
+        let digest = Digest::of_parts(&[b"outvote/engine-rules", &[2, replica, 0]]);
+        let bytes = committee().domain().signing_bytes(outvote_types::Kind::Status, &digest);
+        outvote_crypto::Sign::sign(&scheme(u64::from(replica)), &bytes)
+    };
+    bounded_list((0..4).map(approve).collect())
 }
 
 /// A first block with one batch for each version of the engine's rules.

@@ -79,7 +79,7 @@ impl World {
             Record::Justification(own) => self.others_have(machine, |other| {
                 other.disk.promise().is_some_and(|promise| promise.view >= own.view())
             }),
-            Record::Evidence(_) | Record::EngineCertificate(_) => true,
+            Record::Evidence(_) | Record::EngineCertificate(..) => true,
             Record::Promise(_) | Record::Installed { .. } | Record::Retired => false,
         }
     }
@@ -134,6 +134,6 @@ fn describe(record: &Record) -> String {
         Record::Evidence(_) => String::from("evidence"),
         Record::Installed { certificate, .. } => format!("installed s{}", certificate.sequence),
         Record::Retired => String::from("retired"),
-        Record::EngineCertificate(_) => String::from("engine certificate"),
+        Record::EngineCertificate(..) => String::from("engine certificate"),
     }
 }

@@ -38,7 +38,6 @@ mod apply_disk_fault;
 mod apply_fault;
 pub mod backups;
 mod delegation;
-mod engine_rules;
 mod event_queue;
 pub mod gateway;
 mod inspect;

@@ -81,9 +81,7 @@ impl Run {
     pub fn plan(&self) -> Plan {
         let plan = match self.mode {
             Mode::BeyondBound => Plan::beyond_bound(self.seed, self.replicas),
-            _ => Plan::among(self.trust, self.seed, self.replicas)
-                .with_engine_rules_of_seed()
-                .with_delegation_of_seed(),
+            _ => Plan::among(self.trust, self.seed, self.replicas).with_delegation_of_seed(),
         };
         self.reduction.apply(plan)
     }

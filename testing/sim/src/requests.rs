@@ -10,6 +10,9 @@ use outvote_types::client::Bundle;
 use outvote_types::{Nonce, PublicKey, ReplicaId, Reply, Request, Signed, ToClient};
 use std::collections::BTreeSet;
 
+/// The seeds below this one are the budget of the searches for injected bugs, and nest nothing.
+const FIRST_NESTING_SEED: u64 = 400;
+
 /// The minimum and maximum delay of a client's message.
 pub(crate) const CLIENT_US: (u64, u64) = (100, 2_000);
 
@@ -112,8 +115,9 @@ impl World {
     /// Handles a client's timer.
     pub(crate) fn on_client(&mut self, client: usize) {
         for (request, to_all) in self.clients[client].act(self.now_us) {
-            // M17: half of the requests are nested at first. All retries are flat.
-            let is_nested = !to_all && request.body.nonce.0 % 2 == 0 && self.has_switched();
+            // M17: half of the requests are nested at first. Retries are flat, like those from an
+            // outbox, so that replicas meet both forms of one request.
+            let is_nested = self.plan.seed >= FIRST_NESTING_SEED && !to_all && request.body.nonce.0 % 2 == 0;
             let request = if is_nested { self.clients[client].nested(&request) } else { request };
             self.submit(&request, to_all);
         }

@@ -249,7 +249,7 @@ impl World {
 
     fn on_frame(&mut self, from: ReplicaId, to: ReplicaId, frame: Arc<SharedFrame>) {
         let machine = &self.machines[to.index()];
-        if machine.replica.is_none() || machine.is_too_old_for(&frame) {
+        if machine.replica.is_none() {
             return;
         }
         let kind = Kind::of(&frame);

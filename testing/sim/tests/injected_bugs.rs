@@ -240,16 +240,6 @@ fn staying_quiet_while_a_peer_has_a_request_is_caught() {
     is_caught_on(Bug::PeersStayQuiet, quiet::a_request_for_a_frozen_quiet_leader);
 }
 
-#[test]
-fn preparing_a_block_of_unapproved_rules_is_caught() {
-    is_caught_on(Bug::UnapprovedRulesPrepared, engine_rules::a_leader_that_switches_unapproved);
-}
-
-#[test]
-fn admitting_a_nested_request_before_the_switch_is_caught() {
-    is_caught_on(Bug::NestedRequestAdmitted, engine_rules::a_nested_request_before_the_switch);
-}
-
 fn the_state_is_lost_and_the_log_is_not() -> Option<String> {
     let mut world = a_state_below_the_lock();
     verdict(&mut world, 5, 30 * SECOND)

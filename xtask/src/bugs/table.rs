@@ -87,8 +87,6 @@ pub const ROWS: &[Row] = &[
     scenario("JoinsBeforeCommit", "joining_a_suspicion_during_a_commit_is_caught"),
     scenario("LeaderGivesUpAlone", "a_leader_that_gives_up_alone_is_caught"),
     scenario("PeersStayQuiet", "staying_quiet_while_a_peer_has_a_request_is_caught"),
-    scenario("UnapprovedRulesPrepared", "preparing_a_block_of_unapproved_rules_is_caught"),
-    scenario("NestedRequestAdmitted", "admitting_a_nested_request_before_the_switch_is_caught"),
     scenario("VotesSentOnce", "votes_sent_once_are_caught"),
     scenario("ParentUnchecked", "an_unchecked_parent_is_caught"),
     scenario("EndorsedByTooFew", "an_endorsement_by_too_few_replicas_is_caught"),

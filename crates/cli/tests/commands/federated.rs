@@ -14,9 +14,6 @@ fn three_replicas_continue_when_one_fails() {
     let demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "3"]);
     let trust = format!("3 replicas trust each other, 2 votes decide, 1 may be offline; {BELIEVED}");
     assert!(demo.done(&["status"]).out.contains(&trust));
-    until("the new cluster switches its engine rules", PATIENCE, || {
-        demo.done(&["status"]).out.contains("engine rules version 2\n").then_some(())
-    });
     let status = demo.json(&["status"]);
     let told = ["mode", "n", "f", "quorum"].map(|field| status[field].to_string());
     assert_eq!(told, ["\"federated\"", "3", "0", "2"]);

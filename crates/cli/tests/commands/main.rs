@@ -73,5 +73,6 @@ mod supervision;
 mod tools;
 mod traitor;
 mod usage;
+mod wire_versions;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_outvote");

@@ -35,10 +35,9 @@ fn start_anyway(stage: &Stage) -> Vec<Running> {
 /// Stops all replicas at the same block. The leader stops last, because the others would otherwise
 /// replace it and commit the next leader's first block.
 fn stop_leader_last(stage: &Stage, mut running: Vec<Running>) {
-    let leader = until("all four have the newest engine rules and a leader", PATIENCE, || {
+    let leader = until("all four have a leader", PATIENCE, || {
         let all = all_reach_each_other(stage, "ada");
-        let has_switched = all.iter().all(|one| one["engine_rules"] == 2);
-        all.iter().position(|one| one["leader"] == true).filter(|_| has_switched)
+        all.iter().position(|one| one["leader"] == true)
     });
     running.rotate_left(leader + 1);
     running.into_iter().for_each(Running::stop);

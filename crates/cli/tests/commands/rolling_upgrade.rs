@@ -1,89 +1,75 @@
-//! Upgrades a cluster of a released program one replica at a time, while a released client and a
-//! current client keep writing.
+//! M18: upgrades a cluster of the last release in a random order and with crashes, while a client of
+//! each release keeps writing. `OUTVOTE_UPGRADE_SEEDS=3,4` selects other seeds.
 
 use crate::PROGRAM;
 use crate::door::get;
-use outvote::protocol::Operation;
-use outvote::{Client, CommitteeFile, KeyPair, Receipt};
-use outvote_chat::NEWEST_RULES;
 use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, until, until_is};
-use outvote_types::Blob;
-use serde_json::Value;
+use rand::rngs::StdRng;
+use rand::seq::SliceRandom as _;
+use rand::{RngExt as _, SeedableRng as _};
+use serde_json::{Value, json};
 use std::fs;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-/// The number of messages that each writer must add in every phase of the upgrade.
-const MESSAGES_PER_PHASE: usize = 15;
+/// The number of messages that a writer must add in every phase that has a quorum for it.
+const MESSAGES_PER_PHASE: usize = 5;
+/// The exit code of `chat send` for a message that is stored, but not confirmed yet.
+const STORED: i32 = 4;
 
 /// A user who writes numbered messages into a room of their own.
 struct Writer {
-    stage: Stage,
     name: &'static str,
-    confirmed: AtomicUsize,
+    is_upgraded: AtomicBool,
+    /// The exit code of each message's command.
+    codes: Mutex<Vec<i32>>,
 }
 
 impl Writer {
-    fn register(stage: Stage, name: &'static str, committee: &[u8], room_options: &[&str]) -> Self {
+    /// Registers with the released program, and returns the user's directory too.
+    fn register(name: &'static str, released: &Path, operator: &Stage) -> (Self, Stage) {
+        let stage = Stage { program: released.into(), ..Stage::new(PROGRAM) };
         fs::create_dir(stage.path("home")).unwrap();
-        fs::write(stage.path("home/committee.toml"), committee).unwrap();
-        let writer = Self { stage, name, confirmed: AtomicUsize::new(0) };
-        writer.chat(&["register", name]);
-        writer.chat(&[&["create", name], room_options].concat());
-        writer
+        fs::copy(operator.path("net/committee.toml"), stage.path("home/committee.toml")).unwrap();
+        for command in ["register", "create"] {
+            stage.done(&["chat", command, name, "--home", "home"]);
+        }
+        (Self { name, is_upgraded: AtomicBool::new(false), codes: Mutex::default() }, stage)
     }
 
-    fn chat(&self, arguments: &[&str]) -> Value {
-        self.stage.json(&[&["chat"], arguments, &["--home", "home"]].concat())
-    }
-
-    fn confirmed(&self) -> usize {
-        self.confirmed.load(Ordering::SeqCst)
-    }
-
-    fn write_until(&self, stop: &AtomicBool) {
-        while !stop.load(Ordering::SeqCst) {
-            self.chat(&["send", self.name, &self.confirmed().to_string()]);
-            self.confirmed.fetch_add(1, Ordering::SeqCst);
+    fn write_until(&self, stage: &mut Stage, stop: &AtomicBool) {
+        for number in (0u32..).take_while(|_| !stop.load(Ordering::SeqCst)) {
+            if self.is_upgraded.load(Ordering::SeqCst) {
+                stage.program = PROGRAM.into();
+            }
+            let sent = stage.run(&["chat", "send", self.name, &number.to_string(), "--home", "home"]);
+            self.codes.lock().unwrap().push(sent.code);
+            assert!([0, STORED].contains(&sent.code), "{}: {sent:?}", self.name);
         }
     }
 
-    fn history(&self, room: &str) -> Vec<String> {
-        let found = self.chat(&["history", room, "--limit", "1000000"]);
-        let messages = found["messages"].as_array().unwrap().iter();
-        messages.map(|message| message["text"].as_str().unwrap().to_string()).collect()
+    fn count(&self, code: i32) -> usize {
+        let codes = self.codes.lock().unwrap();
+        assert!(codes.iter().all(|code| [0, STORED].contains(code)), "{}: {codes:?}", self.name);
+        codes.iter().filter(|one| **one == code).count()
     }
 
-    fn expected_history(&self) -> Vec<String> {
-        (0..self.confirmed()).map(|number| number.to_string()).collect()
-    }
-}
-
-/// A current client whose requests are large enough for the nested form (M17).
-struct Batcher {
-    client: Client,
-    runtime: tokio::runtime::Runtime,
-}
-
-impl Batcher {
-    fn connect(committee: &[u8]) -> Self {
-        let file = CommitteeFile::parse(str::from_utf8(committee).unwrap()).unwrap();
-        let builder = Client::builder(file).identity(Arc::new(KeyPair::generate().unwrap()));
-        let runtime = tokio::runtime::Runtime::new().unwrap();
-        Self { client: runtime.block_on(builder.connect()).unwrap(), runtime }
-    }
-
-    /// Submits 20 operations, which the chat rejects, and returns the verified receipt of the last.
-    fn receipt(&self) -> Receipt {
-        let payload = b"no chat operation".to_vec();
-        let operation =
-            Operation { author: None, query: false, payload: Blob::new(payload.clone()).unwrap() };
-        let receipt = self.runtime.block_on(async {
-            let finished = self.client.start(vec![operation; 20]).finished().await.unwrap();
-            self.client.receipt_with_payloads(finished.ticket, 19, vec![payload]).await.unwrap()
+    /// Waits until `more` further commands have ended with this exit code.
+    fn wait_for(&self, code: i32, more: usize) {
+        let goal = self.count(code) + more;
+        until(&format!("{} gets code {code}", self.name), PATIENCE, || {
+            (self.count(code) >= goal).then_some(())
         });
-        assert_eq!(receipt.verify(&self.client.committee().committee).unwrap().index, 19);
-        receipt
+    }
+
+    /// Checks that the room has every confirmed or stored message once, and in order.
+    fn assert_nothing_is_lost(&self, stage: &Stage) {
+        let expected: Value = (0..self.codes.lock().unwrap().len()).map(|one| one.to_string()).collect();
+        until_is(&expected, || {
+            let found = stage.json(&["chat", "history", self.name, "--limit", "1000000", "--home", "home"]);
+            found["messages"].as_array().unwrap().iter().map(|one| one["text"].clone()).collect::<Value>()
+        });
     }
 }
 
@@ -96,87 +82,115 @@ impl Drop for StopOnDrop<'_> {
     }
 }
 
-fn all_write_more(writers: &[Writer], phase: &str) {
-    for writer in writers {
-        let goal = writer.confirmed() + MESSAGES_PER_PHASE;
-        let what = format!("{} writes {phase}", writer.name);
-        until(&what, PATIENCE, || (writer.confirmed() >= goal).then_some(()));
+struct Cluster {
+    operator: Stage,
+    port: u16,
+    programs: [PathBuf; 4],
+    running: [Option<Running>; 4],
+}
+
+impl Cluster {
+    fn create(released: &Path) -> Self {
+        let operator = Stage { program: released.into(), ..Stage::new(PROGRAM) };
+        let port = operator.testnet("net");
+        Self { operator, port, programs: [(); 4].map(|()| released.into()), running: Default::default() }
+    }
+
+    /// Kills the replica if it is running, and starts its program. Commands use this release.
+    fn restart(&mut self, id: usize) {
+        if let Some(mut replica) = self.running[id].take() {
+            replica.child.kill().unwrap();
+        }
+        self.operator.program = self.programs[id].clone();
+        let replica = Running::start(&self.operator, &format!("net/replica-{id}"));
+        self.operator.program = PROGRAM.into();
+        replica.says(&["serves"]);
+        self.running[id] = Some(replica);
+    }
+
+    fn upgrade(&mut self, id: usize, is_killed: bool) {
+        if let Some(replica) = self.running[id].take_if(|_| !is_killed) {
+            replica.stop();
+        }
+        self.programs[id] = PROGRAM.into();
+        self.restart(id);
+    }
+
+    fn status(&self) -> Value {
+        self.operator.json(&["status", "--home", "net"])
+    }
+
+    fn assert_status_names(&self, older: &[usize]) {
+        let mut older = older.to_vec();
+        older.sort_unstable();
+        let expected = (!older.is_empty()).then(|| {
+            json!({
+                "older": older, "newer": [], "replicas": older,
+                "pauses_writes": older.len() == 2, "needed": older.len() - 1,
+            })
+        });
+        until_is(&json!(expected), || self.status()["upgrade"].clone());
+    }
+
+    fn probe(&self, id: usize, path: &str) -> u16 {
+        get(self.port + u16::try_from(id).unwrap(), path).0
     }
 }
 
-/// M13: returns true if any replica reports version 2 of the engine's rules.
-fn has_switched(operator: &Stage) -> bool {
-    let status = operator.json(&["status", "--home", "net"]);
-    status["replicas"].as_array().unwrap().iter().any(|replica| replica["engine_rules"] == 2)
+fn upgrade_with_seed(released: &Path, seed: u64) {
+    let random = &mut StdRng::seed_from_u64(seed);
+    let mut order = [0, 1, 2, 3];
+    order.shuffle(random);
+    println!("seed {seed}: upgrading in the order {order:?}");
+    let mut cluster = Cluster::create(released);
+    // The release hashes batches with version 1 (M12) until all four replicas have met. Of three
+    // seeds, one has switched, one never does, and one is interrupted around the switch.
+    order[usize::from(!seed.is_multiple_of(3))..].iter().for_each(|id| cluster.restart(*id));
+    let (ada, mut adas) = Writer::register("ada", released, &cluster.operator);
+    let (bob, mut bobs) = Writer::register("bob", released, &cluster.operator);
+    bob.is_upgraded.store(true, Ordering::SeqCst);
+    let stop = AtomicBool::new(false);
+    std::thread::scope(|threads| {
+        let _stop = StopOnDrop(&stop);
+        threads.spawn(|| ada.write_until(&mut adas, &stop));
+        threads.spawn(|| bob.write_until(&mut bobs, &stop));
+        ada.wait_for(0, MESSAGES_PER_PHASE);
+        if seed % 3 == 2 {
+            cluster.restart(order[0]);
+        }
+        for (count, id) in (1..).zip(order) {
+            cluster.upgrade(id, random.random());
+            cluster.restart(random.random_range(0..4));
+            cluster.assert_status_names(&order[count..]);
+            match count {
+                1 => ada.wait_for(0, MESSAGES_PER_PHASE),
+                2 => [&ada, &bob].into_iter().for_each(|writer| writer.wait_for(STORED, 1)),
+                _ => bob.wait_for(0, MESSAGES_PER_PHASE),
+            }
+            assert_eq!(cluster.probe(id, "/livez"), 200);
+            until_is(&if count < 3 { 503u16 } else { 200 }, || cluster.probe(id, "/readyz"));
+        }
+        ada.wait_for(STORED, 1);
+        ada.is_upgraded.store(true, Ordering::SeqCst);
+        ada.wait_for(0, MESSAGES_PER_PHASE);
+    });
+    all_reach_each_other(&cluster.operator, "net");
+    ada.assert_nothing_is_lost(&adas);
+    bob.assert_nothing_is_lost(&bobs);
+    let status = cluster.status();
+    assert_eq!(status["evidence"], json!([]));
+    assert!(status["replicas"].as_array().unwrap().iter().all(|one| one["may_vote"] == true), "{status}");
+    for writer in [ada, bob] {
+        println!("{}: {} confirmed, {} stored first", writer.name, writer.count(0), writer.count(STORED));
+    }
 }
 
 #[test]
 #[ignore = "run `cargo xtask upgrade`"]
 fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
-    let program = std::env::var_os("OUTVOTE_RELEASED_PROGRAM").expect("`cargo xtask upgrade` sets it");
-    let released = || Stage { program: program.clone().into(), ..Stage::new(PROGRAM) };
-    let mut operator = released();
-    let port = operator.testnet("net");
-    let homes = [0, 1, 2, 3].map(|id| format!("net/replica-{id}"));
-    let mut replicas: Vec<Running> = homes.iter().map(|home| Running::start(&operator, home)).collect();
-    all_reach_each_other(&operator, "net");
-
-    // A release that reports the engine's rules switches to version 2 before the upgrade.
-    let knows_version_2 = operator.json(&["status", "--home", "net"])["replicas"][0]["engine_rules"].is_u64();
-    let first_format = if knows_version_2 { "outvote-receipt/3" } else { "outvote-receipt/1" };
-    let committee = fs::read(operator.path("net/committee.toml")).unwrap();
-    let writers = [
-        Writer::register(released(), "ada", &committee, &["--invite-only"]),
-        Writer::register(Stage::new(PROGRAM), "bob", &committee, &[]),
-    ];
-    let batcher = Batcher::connect(&committee);
-    let check_format = || {
-        if knows_version_2 {
-            // M17: a request is flat if it is resent, or if a replica has not reported its support.
-            until_is(&first_format, || batcher.receipt().format);
-        } else {
-            assert_eq!(batcher.receipt().format, first_format);
-        }
-    };
-    check_format();
-    operator.program = Stage::new(PROGRAM).program;
-    let stop = AtomicBool::new(false);
-    std::thread::scope(|threads| {
-        let _stop = StopOnDrop(&stop);
-        for writer in &writers {
-            threads.spawn(|| writer.write_until(&stop));
-        }
-        for home in &homes {
-            all_write_more(&writers, &format!("before {home} stops"));
-            assert_eq!(has_switched(&operator), knows_version_2, "{home} still runs the released program");
-            check_format();
-            // The quorum now needs every other replica, whichever version it runs.
-            replicas.remove(0).stop();
-            all_write_more(&writers, &format!("without {home}"));
-            check_format();
-            let upgraded = Running::start(&operator, home);
-            upgraded.says(&["serves"]);
-            replicas.push(upgraded);
-        }
-        until_is(&format!("{{\"version\":{NEWEST_RULES}}}"), || get(port, "/api/v1/rules").1);
-        until("the engine switches", PATIENCE, || has_switched(&operator).then_some(()));
-        until_is(&"outvote-receipt/3".to_string(), || batcher.receipt().format);
-        all_write_more(&writers, "under the newest rules");
-    });
-
-    let [ada, bob] = &writers;
-    all_reach_each_other(&operator, "net");
-    assert_eq!(ada.history("ada"), ada.expected_history());
-    assert_eq!(ada.history("bob"), bob.expected_history());
-    assert_eq!(operator.json(&["status", "--home", "net"])["evidence"], Value::Array(Vec::new()));
-
-    // M12: the released client gets and verifies the receipt of a block of version 2.
-    ada.chat(&["send", "ada", "proven", "--receipt", "proof.json"]);
-    ada.stage.json(&["receipt", "verify", "proof.json", "--committee", "home/committee.toml"]);
-
-    // The released client still reads a room that holds a message of a newer kind.
-    fs::write(bob.stage.path("large.bin"), vec![7; 2 << 20]).unwrap();
-    bob.chat(&["send", "bob", "--file", "large.bin"]);
-    bob.chat(&["send", "bob", "after the file"]);
-    until_is(&Some("after the file".to_string()), || ada.history("bob").pop());
+    let released = std::env::var_os("OUTVOTE_RELEASED_PROGRAM").expect("`cargo xtask upgrade` sets it");
+    let seeds = std::env::var("OUTVOTE_UPGRADE_SEEDS").unwrap_or_else(|_| "0,1,2".into());
+    for seed in seeds.split(',') {
+        upgrade_with_seed(Path::new(&released), seed.parse().unwrap());
+    }
 }

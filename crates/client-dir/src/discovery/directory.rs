@@ -81,8 +81,7 @@ impl Source {
 
 async fn from_replica(connector: &Connector, address: &str) -> Result<Directory, String> {
     let (sender, json) = request_directory(connector, address).await?;
-    let report: Report = serde_json::from_slice(&json)
-        .map_err(|_| "it did not list the members; it may run an older version of Outvote")?;
+    let report: Report = serde_json::from_slice(&json).map_err(|_| "it did not list the members")?;
     let members = report.members.into_iter().take(MAX_REPLICAS);
     let member_info = members.filter_map(|one| Some((PublicKey::from_hex(&one.link_key)?, one.info)));
     let text = &report.first_committee_file;

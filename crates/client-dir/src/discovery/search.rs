@@ -101,11 +101,10 @@ impl Search {
         let mut latest =
             LatestCommittee::find_after(&self.connector, &start, chain.lineage(), &self.addresses()).await?;
         let members: Vec<PublicKey> = latest.file.committee.members.iter().map(|one| one.link_key).collect();
-        // If more than f members respond, the addresses do not all come from liars. Replicas of
-        // older versions have no directory, so their web app's list has to do for a new client.
+        // If more than f members respond, the addresses do not all come from liars.
         let responded = members.iter().filter(|key| self.directory_of(key).is_some()).count();
         let needed = latest.file.committee.quorum().map_err(ClientError::from)?.weak();
-        if responded < needed && (known.is_some() || self.directories().all(|one| one.sender.is_some())) {
+        if responded < needed {
             return Err(self.error(&format!(
                 "only {responded} of this chat's replicas could be reached, and {needed} are needed"
             )));
@@ -183,7 +182,7 @@ impl Search {
     }
 }
 
-/// Links from older versions only name the web app, which usually runs beside a replica.
+/// A link may name only the web app, which usually runs beside a replica.
 fn guess_replica_address(url: &str) -> Option<String> {
     let (host, port) = directory::split_host_and_port(url)?;
     let port = port.map_or(Some(USUAL_PORT), |port| port.checked_add(PORT_OFFSET))?;

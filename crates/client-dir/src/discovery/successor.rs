@@ -3,6 +3,7 @@
 
 use super::search::Search;
 use super::{Anchor, Discovered, is_client_only};
+use crate::connection::first_attempts;
 use crate::dir::ClientDir;
 use crate::error::Error;
 use crate::{following, seen};
@@ -14,7 +15,7 @@ use outvote_types::{Committee, Digest, MigrationCertificate, Sequence, Signable 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Attendance {
-    /// The number of members that responded as replicas of this cluster.
+    /// The number of members that responded as replicas of this cluster, or run another release.
     pub reached: usize,
     /// The number of members of the latest proven committee.
     pub members: usize,
@@ -33,7 +34,17 @@ pub async fn attendance(dir: &ClientDir) -> Result<Attendance, Error> {
 pub async fn attendance_with(dir: &ClientDir, also: &[String]) -> Result<Attendance, Error> {
     let known = following::stored(dir)?;
     let cluster = known.file.committee.cluster_id();
-    let search = Search::run(dir.connector(), cluster, &[&known.file.addresses, also].concat(), None).await;
+    let addresses = [&known.file.addresses, also].concat();
+    let (search, attempts) = tokio::join!(
+        Search::run(dir.connector(), cluster, &addresses, None),
+        first_attempts(dir, known.file.clone())
+    );
+    // M18: a member with another wire version is running, and may be part of a quorum.
+    let members = known.file.committee.members.iter().zip(attempts);
+    let refusing: Vec<_> = members
+        .filter(|(_, attempt)| attempt.version_mismatch.is_some())
+        .map(|(member, _)| Some(member.link_key))
+        .collect();
     let (own, successors): (Vec<_>, Vec<_>) =
         search.directories().partition(|one| one.chain.lineage().first().cluster_id() == cluster);
     let lineages = own.iter().map(|one| one.chain.lineage());
@@ -41,7 +52,9 @@ pub async fn attendance_with(dir: &ClientDir, also: &[String]) -> Result<Attenda
     let committee = later.max_by_key(|one| one.epoch()).unwrap_or(&known.lineage).present();
     let keys = committee.members.iter().map(|member| Some(member.link_key));
     Ok(Attendance {
-        reached: keys.filter(|key| own.iter().any(|one| one.sender == *key)).count(),
+        reached: keys
+            .filter(|key| refusing.contains(key) || own.iter().any(|one| one.sender == *key))
+            .count(),
         members: committee.members.len(),
         quorum: committee.quorum().map_err(ClientError::from)?.quorum(),
         has_successor: !successors.is_empty(),

@@ -45,7 +45,6 @@ pub(crate) enum WatchSupport {
     /// The honest replicas keep them, and the liar sends a hint at once.
     Accepts,
     Refuses,
-    TooOld,
 }
 
 /// What all replicas agree on; how they agree is other crates' affair.
@@ -121,12 +120,9 @@ impl State {
     fn on_watch_message(&mut self, replica: u16, message: &ToReplica) -> Option<ToClient> {
         let report = |id, json: &str| Some(ToClient::Report { id, json: Blob::new(json.into()).unwrap() });
         match (message, self.watch_support?) {
-            (ToReplica::Inspect { id: FEATURES_ID, .. }, WatchSupport::TooOld) => {
-                report(FEATURES_ID, r#"{"error":"unknown report: ask for status or evidence"}"#)
-            }
             (ToReplica::Inspect { id: FEATURES_ID, .. }, _) => {
                 let executed = self.heights[usize::from(replica)];
-                report(FEATURES_ID, &format!(r#"{{"watches":true,"executed":{executed}}}"#))
+                report(FEATURES_ID, &format!(r#"{{"executed":{executed}}}"#))
             }
             (ToReplica::Inspect { id, .. }, _) => {
                 let body =

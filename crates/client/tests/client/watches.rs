@@ -1,4 +1,4 @@
-//! Tests watches against replicas that hang, send false hints, refuse them, or predate them.
+//! Tests watches against replicas that hang, send false hints, or refuse them.
 
 use crate::replicas::{PATIENCE, Replicas, WatchSupport, start};
 use crate::support::answer;
@@ -44,19 +44,11 @@ async fn false_hints_yield_nothing_and_move_the_watch_to_honest_replicas() {
 // R17
 #[tokio::test]
 #[ignore = "slow"]
-async fn a_watch_asks_by_itself_if_the_replicas_are_full_or_too_old() {
-    for support in [WatchSupport::Refuses, WatchSupport::TooOld] {
-        let (replicas, mut watches) = watching(support, 1).await;
-        if support == WatchSupport::Refuses {
-            assert_eq!(watches[0].next().await, Some(Err(WatchError::ReplicasFull)));
-        }
-        replicas.state.lock().unwrap().truth = "the new truth";
-        assert_eq!(watches[0].next().await.unwrap().unwrap().answer, answer("the new truth"));
-        assert!(
-            replicas.state.lock().unwrap().watches.is_empty(),
-            "an old replica would close the connection"
-        );
-    }
+async fn a_watch_asks_by_itself_if_the_replicas_are_full() {
+    let (replicas, mut watches) = watching(WatchSupport::Refuses, 1).await;
+    assert_eq!(watches[0].next().await, Some(Err(WatchError::ReplicasFull)));
+    replicas.state.lock().unwrap().truth = "the new truth";
+    assert_eq!(watches[0].next().await.unwrap().unwrap().answer, answer("the new truth"));
 }
 
 /// Awaits a future while the client's clock runs about a hundred times as fast.

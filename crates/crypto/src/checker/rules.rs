@@ -37,12 +37,6 @@ pub(super) fn message(gather: &mut SignatureCollector<'_>, message: &Message) ->
         Message::Data(data) => data::data(gather, data),
         Message::Reminder(reminder) => check_reminder(gather, reminder),
         Message::Pace(_) => Ok(()),
-        Message::EngineApproval(approval) => gather.signed(approval),
-        Message::EngineCertificate(certificate) => {
-            let is_complete = certificate.signatures.len() == gather.keyring.quorum().n();
-            require(is_complete, "M13: not every replica has approved the rules version")?;
-            certificate.approvals().try_for_each(|approval| gather.signed(&approval))
-        }
     }
 }
 

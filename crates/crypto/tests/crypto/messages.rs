@@ -310,19 +310,3 @@ fn a_snapshot_must_have_a_matching_header_and_certificate() {
     assert!(world.checker().check(Message::Timeout(timeout)).is_err(), "suspicions of another view");
     assert!(world.checker().check(Message::Data(Data::Manifest(Box::new(good)))).is_ok());
 }
-
-// M13: the certificate needs every member's signature, each in its own place.
-#[test]
-fn a_rules_version_needs_the_approval_of_every_member() {
-    let (world, version) = (World::new(), EngineRules::V2);
-    let check = |signers: &[u16]| {
-        let sign = |id: &u16| world.sign(EngineApproval { version, replica: ReplicaId(*id) }).signature;
-        let signatures = BoundedVec::truncated(signers.iter().map(sign).collect());
-        world.checker().check(Message::EngineCertificate(EngineCertificate { version, signatures }))
-    };
-    assert!(check(&[0, 1, 2, 3]).is_ok());
-    for incomplete in [&[][..], &[0, 1, 2], &[0, 1, 2, 3, 3]] {
-        assert!(why(check(incomplete)).contains("M13"));
-    }
-    assert!(why(check(&[0, 1, 2, 2])).contains("M6"));
-}

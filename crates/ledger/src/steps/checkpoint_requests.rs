@@ -66,7 +66,7 @@ impl<T> Ledger<T> {
     }
 
     /// Returns true if this replica's latest checkpoint is not the stable one, and another request
-    /// could change that. Peers with an older release ignore requests until they are upgraded.
+    /// could change that.
     pub(super) fn is_checkpoint_unsettled(&self) -> bool {
         let own = self.checkpoint_requests.own;
         let stable = self.executor.logged_stable;

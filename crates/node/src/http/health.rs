@@ -107,7 +107,7 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
             replica_list(&offline)
         );
         let remedy = "start the other replicas, or run the operator command `doctor`, which also checks \
-                addresses and relays";
+                addresses, relays and whether they must be upgraded";
         return Err(ApiError::unavailable(message, remedy));
     }
     if health.handle.state.status.logic().is_some_and(|logic| logic.is_waiting()) {

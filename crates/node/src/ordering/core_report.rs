@@ -60,7 +60,6 @@ impl CoreReport {
         let (status, me) = (replica.status(), self.identity.me);
         self.policy.set_hint(status.view, status.timeout_us);
         self.status.set_quiet(replica.is_quiet());
-        self.status.set_engine_rules(status.engine_rules);
         self.status.change(|report| {
             let is_repairing = self.status.is_repairing();
             let mut changed = report.change_entry(me, |own| {

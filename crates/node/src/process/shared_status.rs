@@ -6,9 +6,9 @@ use super::status::{LogicStatus, RulesStatus, UsedUpBudget, members_in_debt};
 use super::{Clock, DiskSpace, Identity, ReplicaStatus, Report, locked};
 use outvote_admission::StoredDebts;
 use outvote_replica::Suspicion;
-use outvote_types::{Committee, Digest, EngineRules, ReplicaId, Sequence, WallTime};
+use outvote_types::{Committee, Digest, ReplicaId, Sequence, WallTime};
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -34,8 +34,6 @@ pub(crate) struct SharedStatus {
     suspicions: Mutex<BTreeMap<Suspicion, u64>>,
     /// True while the core has slowed down because the cluster is idle (T9).
     is_quiet: AtomicBool,
-    /// The number of the engine's rules version, as the core last reported it (M13).
-    engine_rules: AtomicU8,
     /// The application's rules version, once it is known.
     rules: Mutex<Option<RulesStatus>>,
     /// The age by which the history is erased, if it is (C22). It is set when the node starts.
@@ -58,7 +56,6 @@ impl SharedStatus {
             suspicions: Mutex::default(),
             debts: Mutex::default(),
             is_quiet: AtomicBool::new(false),
-            engine_rules: AtomicU8::new(EngineRules::V1.number()),
             rules: Mutex::default(),
             history_age: OnceLock::new(),
             forget_by_us: AtomicU64::new(0),
@@ -178,14 +175,6 @@ impl SharedStatus {
 
     pub(crate) fn is_quiet(&self) -> bool {
         self.is_quiet.load(Ordering::Relaxed)
-    }
-
-    pub(crate) fn set_engine_rules(&self, version: EngineRules) {
-        self.engine_rules.store(version.number(), Ordering::Relaxed);
-    }
-
-    pub(crate) fn engine_rules(&self) -> u8 {
-        self.engine_rules.load(Ordering::Relaxed)
     }
 
     pub(crate) fn change_rules(&self, change: impl FnOnce(&mut RulesStatus)) {

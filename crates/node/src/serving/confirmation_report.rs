@@ -34,7 +34,6 @@ impl Topic {
     }
 }
 
-/// An earlier release responds with an error, which reads as an empty report.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ConfirmationReport {

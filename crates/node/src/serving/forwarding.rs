@@ -1,8 +1,8 @@
 //! Lets the application's routes on different replicas exchange messages outside consensus, and
 //! respond to clients that have no HTTP.
 //!
-//! The messages travel over client connections of their own, because an older replica closes the
-//! connection on which it receives one. The application must authenticate and repeat them.
+//! The messages travel over client connections of their own. The application must authenticate and
+//! repeat them.
 
 use super::{NodeHandle, ServingState};
 use outvote_transport::{FrameReader, FrameWriter, Limits};

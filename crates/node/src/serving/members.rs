@@ -1,7 +1,7 @@
 //! Polls the other members for their voting status, clocks, disks, state digests and evidence.
 //!
 //! Peer connections carry only consensus messages. The members are therefore polled through the
-//! client protocol, which older versions also support.
+//! client protocol instead.
 
 use super::ServingState;
 use super::clocks::{ClockComparison, ClockReading, compare};
@@ -27,9 +27,8 @@ const ANSWER_BYTES_MAX: usize = (1 << 20) + 1024;
 /// The fields of a member's status report that are used here. All other fields are ignored.
 #[derive(Deserialize)]
 struct PeerStatus {
-    /// The member's wall clock. Older versions omit it.
-    #[serde(default)]
-    now_us: Option<u64>,
+    /// The member's wall clock.
+    now_us: u64,
     replicas: Vec<ReportedReplica>,
     #[serde(default)]
     disk: DiskStatus,
@@ -185,8 +184,11 @@ async fn asked(state: &ServingState, id: ReplicaId, connection: &mut Option<Conn
     let (status, clock) = ask_status(state, id, connection).await?;
     let own = status.replicas.iter().find(|entry| entry.id == id.0)?;
     let digest = Digest::from_hex(&own.state_digest).map(|digest| (Sequence(own.state_digest_at), digest));
-    let member =
-        Member { may_vote: Some(!own.observer), clock, is_nearly_full: status.disk.is_nearly_full() };
+    let member = Member {
+        may_vote: Some(!own.observer),
+        clock: Some(clock),
+        is_nearly_full: status.disk.is_nearly_full(),
+    };
     Some(Polled {
         member,
         digest,
@@ -198,7 +200,7 @@ async fn ask_status(
     state: &ServingState,
     id: ReplicaId,
     connection: &mut Option<Connection>,
-) -> Option<(PeerStatus, Option<ClockReading>)> {
+) -> Option<(PeerStatus, ClockReading)> {
     let file = &state.identity().committee;
     if connection.is_none() {
         let limits = Limits { bulk_frame_max: ANSWER_BYTES_MAX, ..Limits::default() };
@@ -215,7 +217,7 @@ async fn ask_status(
         let took = asked_at.elapsed();
         if let ToClient::Report { json, .. } = decode(&frame).ok()? {
             let status: PeerStatus = serde_json::from_slice(&json).ok()?;
-            let clock = status.now_us.map(|reported_us| ClockReading::new(reported_us, asked_us, took));
+            let clock = ClockReading::new(status.now_us, asked_us, took);
             return Some((status, clock));
         }
     }

@@ -1,8 +1,8 @@
 //! The node's support for an application that sends push notifications: local reads of the state,
 //! the exchange of `Seen` acknowledgements between replicas, and a part of the status report.
 //!
-//! Acknowledgements travel over client connections of their own, because an older replica closes
-//! the connection on which it receives one. Losing one causes at worst a redundant notification.
+//! Acknowledgements travel over client connections of their own. Losing one causes at worst a
+//! redundant notification.
 
 use super::PushConfig;
 use super::forwarding::ForwardingConnection;

@@ -125,7 +125,6 @@ impl ServingState {
         Status {
             push: self.push.status(),
             former_evidence: Some(self.past_evidence.against_former_members(self.identity())),
-            engine_rules: Some(self.status.engine_rules()),
             logic: self.status.logic(),
             execution: self.monitor.get().and_then(|monitor| monitor.upgrade()?.report()),
             forgeries: self.audit.forgeries(),

@@ -361,7 +361,6 @@ fn tunables(config: &Settings, is_demo: bool) -> Tunables {
         pool_bytes_max: outvote_admission::POOL_BYTES,
         // The demo shows its heartbeats, and people watch it replace an idle leader.
         idle_after_us: (!is_demo).then_some(IDLE_AFTER_US),
-        engine_rules_max: outvote_types::EngineRules::LATEST,
         delegation_signatures_min: Some(DELEGATION_SIGNATURES_MIN),
         ..Tunables::default()
     }

@@ -12,6 +12,7 @@ use crate::common::logic_report::LogicReport;
 use crate::common::output::Output;
 use crate::common::rules_report::RulesReport;
 use crate::common::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
+use crate::common::upgrade_report::UpgradeReport;
 use crate::disk_status;
 use crate::fork::{Divergence, Fork};
 use crate::membership;
@@ -20,6 +21,7 @@ use crate::stuck_commands;
 use crate::votes::{QuorumStatus, Votes};
 use clap::Args;
 use outvote::NodeDir;
+use outvote::client::VersionMismatch;
 use outvote_node::backup::Record;
 use outvote_node::status::DiskLevel;
 use outvote_node::status::LogicStatus;
@@ -50,6 +52,7 @@ impl Status {
             cluster: &report,
             rules: RulesReport::of(&report),
             logic: LogicReport::of(&report),
+            upgrade: UpgradeReport::of(&report),
             paths: paths.as_ref().map(Paths::to_json),
             backup: backup.as_ref().map(|last| serde_json::to_value(last).unwrap_or_default()),
             backup_failure: failure.as_deref(),
@@ -71,6 +74,8 @@ struct JsonOutput<'a> {
     rules: Option<RulesReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
     logic: Option<LogicReport>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    upgrade: Option<UpgradeReport>,
     #[serde(flatten)]
     paths: Option<Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -82,16 +87,6 @@ struct JsonOutput<'a> {
 /// Describes the faults that the reported cluster tolerates in its mode.
 pub(crate) fn fault_tolerance(report: &ClusterStatus) -> String {
     Quorum::of(report.mode, report.n).map(|quorum| quorum.to_string()).unwrap_or_default()
-}
-
-/// Returns a line with the engine's rules version. The reports are unproven, so it shows the lowest
-/// one, which a liar cannot raise.
-fn engine_rules(report: &ClusterStatus) -> String {
-    match report.replicas.iter().filter_map(|replica| replica.engine_rules).min() {
-        None => String::new(),
-        Some(1) => "engine rules version 1, until all replicas are upgraded and online\n".into(),
-        Some(version) => format!("engine rules version {version}\n"),
-    }
 }
 
 /// Shortens a key address to the width of its column.
@@ -108,7 +103,6 @@ fn to_text(report: &ClusterStatus, paths: Option<&Paths>, stopped: &StoppedRepli
         format!("cluster {}: {}\n", cluster.get(..16).unwrap_or_default(), fault_tolerance(report));
     text.extend(LogicReport::of(report).map(|logic| logic.to_text() + "\n"));
     text.extend(RulesReport::of(report).map(|rules| rules.to_text() + "\n"));
-    text.push_str(&engine_rules(report));
     text.extend(history_report::describe(report).map(|history| history + "\n"));
     text.push('\n');
     text.push_str("id  role      pid       view  committed  executed  behaviour        address                machine\n");
@@ -123,6 +117,8 @@ fn to_text(report: &ClusterStatus, paths: Option<&Paths>, stopped: &StoppedRepli
             (true, _) if replica.disk_stuck => "disk hung",
             (true, _) if replica.sitting_out => "abstains",
             (true, _) => "follower",
+            _ if replica.version_mismatch == Some(VersionMismatch::Older) => "older",
+            _ if replica.version_mismatch == Some(VersionMismatch::Newer) => "newer",
             // Other replicas can reach this replica, but this client cannot.
             _ if !replica.reached_by.is_empty() => "no route",
             _ => "offline",
@@ -169,7 +165,12 @@ fn warnings(report: &ClusterStatus, stopped: &StoppedReplicas) -> Vec<String> {
     let stuck = stuck_commands::problems(report).into_iter().map(|(problem, _)| problem);
     warnings
         .extend(stuck.chain(states).map(|problem| format!("{problem}. Run `outvote doctor` for the remedy")));
-    warnings.extend(split.or_else(shortage));
+    let upgrade = UpgradeReport::of(report).map(|upgrade| upgrade.describe(report));
+    match upgrade {
+        // The votes of another release cannot be counted from here.
+        Some((found, fix)) => warnings.extend(split.into_iter().chain([format!("{found}: {fix}")])),
+        None => warnings.extend(split.or_else(shortage)),
+    }
     warnings.extend(membership::warnings(report, stopped));
     let action = LogicReport::of(report).and_then(|logic| logic.action);
     warnings

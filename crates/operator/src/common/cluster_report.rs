@@ -36,10 +36,12 @@ pub fn add_machine_names(report: &mut ClusterStatus, names: &[String]) {
 /// Asks every member of this committee for its status, without following membership changes, and
 /// merges the responses.
 pub async fn gather(connector: &Connector, file: CommitteeFile) -> Result<ClusterStatus, Failure> {
-    match connect(connector, file.clone()).await {
-        Some(client) => gather_with(&client).await,
-        // If no replica is reachable, report them all as offline.
-        None => merge(connector, &file, Vec::new()).await,
+    let builder = Client::builder(file).connect_timeout(CONNECT_TIMEOUT).follow_changes(false);
+    let client = builder.connector(connector.clone()).connect_lazy()?;
+    match client.ready().await {
+        Ok(()) => gather_with(&client).await,
+        // No replica is reachable, but some may have said that they run another release.
+        Err(_) => merge_for(&client, client.committee(), Vec::new()).await,
     }
 }
 
@@ -61,7 +63,24 @@ pub async fn gather_with(client: &Client) -> Result<ClusterStatus, Failure> {
     for response in asked.collect::<Vec<_>>() {
         responses.push(response.await.ok().flatten());
     }
-    merge(client.connector(), &file, responses).await
+    merge_for(client, &file, responses).await
+}
+
+/// Merges the responses, and marks the replicas that have refused the client's wire version.
+async fn merge_for(
+    client: &Client,
+    file: &CommitteeFile,
+    responses: Vec<Option<StatusResponse>>,
+) -> Result<ClusterStatus, Failure> {
+    let mut report = merge(client.connector(), file, responses).await?;
+    let states = client.connections().await?;
+    // The states are those of the client's latest committee.
+    if client.committee().committee == file.committee {
+        for (replica, state) in report.replicas.iter_mut().zip(states).filter(|(one, _)| !one.reachable) {
+            replica.version_mismatch = state.version_mismatch;
+        }
+    }
+    Ok(report)
 }
 
 async fn merge(
@@ -171,10 +190,6 @@ fn replica_entry(file: &CommitteeFile, response: Option<&StatusResponse>, id: Re
     let peers = (0..file.committee.members.len()).filter(|_| !is_other_epoch && !is_behind);
     let unreachable = peers.filter_map(|peer| response.entry(peer)).filter(|peer| !peer.reachable);
     let received = response.own_fields(index);
-    // Older releases report only `observer`.
-    if !received.contains_key("may_vote") {
-        own.may_vote = Some(!own.observer);
-    }
     let digest = Some((own.state_digest_at, own.state_digest.clone()));
     MemberStatus {
         own,
@@ -183,8 +198,6 @@ fn replica_entry(file: &CommitteeFile, response: Option<&StatusResponse>, id: Re
         digests: digest.into_iter().filter(|(_, digest)| !digest.is_empty()).collect(),
         forget_after_seconds: status.forget_after_seconds,
         cannot_reach: unreachable.map(|peer| peer.id).collect(),
-        // Older releases report no rules version, and know only the first.
-        engine_rules: Some(status.engine_rules.unwrap_or(1)),
         blobs: status.blobs,
         is_counting_blobs: response.is_counting_blobs(),
         disk: status.disk.unwrap_or_default(),

@@ -1,6 +1,7 @@
 //! The status of a whole cluster, merged from the responses of all its replicas.
 
 use crate::common::evidence_report::VerifiedProof;
+use outvote::client::VersionMismatch;
 use outvote_node::status::{
     BlobCounts, ChangeStatus, DiskStatus, ExecutionStatus, Forgery, ForkStatus, LogicStatus, PushStatus,
     ReplicaStatus, RulesStatus, Standing, UsedUpBudget,
@@ -84,7 +85,7 @@ pub struct MemberStatus {
     pub own: ReplicaStatus,
     /// The machine's name in the committee file.
     pub name: String,
-    /// `Member` or `Behind`. `None` if the replica is offline or predates membership changes.
+    /// `Member` or `Behind`. `None` if the replica is offline.
     pub standing: Option<Standing>,
     /// The peers to which this replica has no connection.
     pub cannot_reach: Vec<u16>,
@@ -94,8 +95,8 @@ pub struct MemberStatus {
     pub other_cluster: String,
     /// The replicas that have detected a second process with this replica's keys.
     pub twin_met_by: Vec<u16>,
-    /// `None` if the replica did not respond.
-    pub engine_rules: Option<u8>,
+    /// How the replica's wire version differs from this program's, according to the replica (M18).
+    pub version_mismatch: Option<VersionMismatch>,
     pub rules: Option<RulesStatus>,
     pub logic: Option<LogicStatus>,
     /// The replica's state digests by their blocks. A status has one, and `doctor` asks for more.
@@ -116,8 +117,7 @@ pub struct MemberStatus {
     pub ended: Option<(CommandStage, CommandName)>,
     /// The time at which this member took the place of another one.
     pub replaced_at_us: Option<u64>,
-    /// The fields as received. JSON output passes on those of a newer release, and does not invent
-    /// those that an older one lacks.
+    /// The fields as received. JSON output passes on those that this program does not know.
     pub(super) received: Map<String, Value>,
 }
 
@@ -147,7 +147,6 @@ impl Serialize for MemberStatus {
             "reached_by": self.reached_by, "other_cluster": self.other_cluster,
             "twin_met_by": self.twin_met_by, "replaced_at_us": self.replaced_at_us,
         })));
-        fields.extend(self.engine_rules.map(|version| ("engine_rules".into(), version.into())));
         if let Some((stage, command)) = &self.ended {
             fields.insert("execution".into(), json!({"ended": {"stage": stage, "command": command}}));
         } else if self.execution.stalled.is_some() {

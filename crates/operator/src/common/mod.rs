@@ -30,5 +30,6 @@ mod members_report;
 pub(crate) mod rules_report;
 pub mod sending;
 mod status_response;
+pub(crate) mod upgrade_report;
 
 pub use outvote_client_dir::{address, clock, discovery, http, identities, seen};

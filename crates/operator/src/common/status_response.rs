@@ -12,7 +12,7 @@ const SERVICES: [&str; 7] = ["blobs", "push", "execution", "disk", "rules", "log
 #[derive(Clone, Debug)]
 pub(super) struct StatusResponse {
     pub(super) status: Status,
-    /// Older releases do not report their clock.
+    /// `None` unless the replica has responded to a second, timed request.
     pub(super) clock: Option<ClockReading>,
     /// The same response, including the fields that only newer releases know.
     json: Map<String, Value>,
@@ -34,8 +34,7 @@ impl StatusResponse {
         Some(entry)
     }
 
-    /// A replica reports null until it has counted its blobs. A release without blobs omits the
-    /// field.
+    /// A replica reports null until it has counted its blobs.
     pub(super) fn is_counting_blobs(&self) -> bool {
         self.json.get("blobs") == Some(&Value::Null)
     }

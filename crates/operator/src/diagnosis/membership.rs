@@ -5,6 +5,7 @@ use crate::advice::{StoppedReplicas, replacement_hint, voteless_hint};
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::common::following::FETCH_ADVICE;
 use crate::common::time_format::{DAY_US, day, format_duration, now_us};
+use crate::common::upgrade_report::UpgradeReport;
 use crate::hooks::Hooks;
 use crate::rejoining::approval_warning;
 use crate::votes::{QuorumStatus, Votes};
@@ -30,7 +31,7 @@ pub(crate) fn replica_label(replica: &MemberStatus) -> String {
 
 /// Returns true if neither this machine nor any other replica can reach the replica.
 pub(crate) fn is_offline(replica: &MemberStatus) -> bool {
-    !replica.reachable && replica.reached_by.is_empty()
+    !replica.reachable && replica.reached_by.is_empty() && replica.version_mismatch.is_none()
 }
 
 /// Describes how long a replica has been offline, if its peers report that. An example is `has been
@@ -210,7 +211,7 @@ pub(crate) fn warnings(report: &ClusterStatus, stopped: &StoppedReplicas) -> Vec
     }
     warnings.extend(report.replicas.iter().filter_map(replacement_text));
     warnings.extend(next_failure(report));
-    if is_unreachable(report) && !report.demo {
+    if is_unreachable(report) && !report.demo && UpgradeReport::of(report).is_none() {
         warnings.push(format!("no replica responds. {FETCH_ADVICE}"));
     }
     warnings.extend(report.changes.iter().map(|change| describe_change_with_fix(change, report)));

@@ -20,7 +20,7 @@ pub(crate) struct Votes {
     /// Replicas that respond but cannot vote until they have copied the blocks of earlier epochs.
     pub(crate) behind: usize,
     /// Replicas that are certainly unavailable: they run on this machine and do not respond, or
-    /// they belong to another cluster.
+    /// they belong to another cluster or have another wire version.
     pub(crate) offline: usize,
     /// Replicas that this machine cannot reach, but other replicas can.
     pub(crate) reachable_by_peers: usize,
@@ -60,7 +60,8 @@ impl Votes {
             };
         }
         let is_reached = !replica.reached_by.is_empty();
-        match (is_loopback_address(&replica.address) || !replica.other_cluster.is_empty(), is_reached) {
+        let is_foreign = !replica.other_cluster.is_empty() || replica.version_mismatch.is_some();
+        match (is_loopback_address(&replica.address) || is_foreign, is_reached) {
             (true, _) => &mut self.offline,
             (_, true) => &mut self.reachable_by_peers,
             _ => &mut self.unreachable,

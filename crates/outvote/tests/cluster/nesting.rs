@@ -1,4 +1,4 @@
-//! Large requests are nested once the replicas support that, and their operations have receipts.
+//! Large requests are nested, and their operations have receipts.
 
 use crate::batching::{Echo, count_for, issue, result};
 use outvote::protocol::Nonce;
@@ -22,21 +22,12 @@ async fn format_of_a_burst(client: &Client) -> String {
     receipt.format
 }
 
-async fn client_of(cluster: &Cluster, nests: bool) -> Client {
-    let builder = Client::builder(cluster.committee().clone()).nest_requests(nests);
-    let builder = builder.identity_at(Arc::new(KeyPair::generate().unwrap()), Nonce(1));
-    builder.connect_timeout(Duration::from_secs(120)).connect().await.unwrap()
-}
-
 // M15, M17
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_client_nests_its_requests_after_the_switch_unless_it_opts_out() {
+async fn a_burst_of_commands_is_nested_from_the_first_block() {
     let cluster = Cluster::start(4, || Echo).await.unwrap();
-    let client = client_of(&cluster, true).await;
-    let nests = async { while format_of_a_burst(&client).await != "outvote-receipt/3" {} };
-    tokio::time::timeout(Duration::from_secs(120), nests).await.expect("a request is nested");
-    let client = client_of(&cluster, false).await;
-    for _ in 0..3 {
-        assert_eq!(format_of_a_burst(&client).await, "outvote-receipt/1");
-    }
+    let builder = Client::builder(cluster.committee().clone());
+    let builder = builder.identity_at(Arc::new(KeyPair::generate().unwrap()), Nonce(1));
+    let client = builder.connect_timeout(Duration::from_secs(120)).connect().await.unwrap();
+    assert_eq!(format_of_a_burst(&client).await, "outvote-receipt/3");
 }

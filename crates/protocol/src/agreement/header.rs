@@ -112,11 +112,9 @@ impl Replica {
         let is_wanted = header.view == self.current.view
             || header.leader == self.config.me
             || self.catch_up.is_needed(&id);
-        // M14: a block of an unapproved version is written only once it is certified. A lying
-        // leader could otherwise make the log unreadable for older programs.
-        // V27, D30: the same goes for a block that this replica would not prepare.
+        // V27, D30: a block that this replica would not prepare is written only once it is certified.
         let is_accepted = header.leader == self.config.me || self.accepts_contents(block);
-        if is_wanted && is_accepted && self.engine.allows(block) {
+        if is_wanted && is_accepted {
             // D6: write the block now, so that the flush before COMMIT is small.
             self.write_block(id);
         }
@@ -129,8 +127,7 @@ impl Replica {
             && let Some(block) = entry.block.clone()
         {
             entry.written = true;
-            let certificate = self.engine.record_for(&block);
-            self.persist(certificate.into_iter().chain([Record::Block(block)]).collect());
+            self.persist(alloc::vec![Record::Block(block)]);
         }
     }
 

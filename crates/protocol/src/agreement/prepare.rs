@@ -229,10 +229,6 @@ impl Replica {
         {
             return None;
         }
-        // M14: a lying leader could otherwise cut off the members that run an older program.
-        if !self.engine.allows(entry.block.as_ref()?) {
-            return None;
-        }
         // E25: a quorum of the voters must be able to execute the block.
         if !self.logic.allows(entry.block.as_ref()?) {
             return None;

@@ -13,7 +13,8 @@ use outvote_types::batch_digest;
 use outvote_types::block::{BATCH_FRAME_BYTES, payload_leaves};
 use outvote_types::limits::{MAX_BATCH_BYTES, MAX_REQUESTS_PER_BATCH};
 use outvote_types::{
-    Batch, BatchRef, BoundedVec, Digest, Hashed, Header, Instant, Request, Signable, WallTime, merkle,
+    Batch, BatchRef, BoundedVec, Digest, EngineRules, Hashed, Header, Instant, Request, Signable, WallTime,
+    merkle,
 };
 
 /// N2: a client that got a reply is expected to send its next request within this many typical
@@ -240,8 +241,8 @@ impl Replica {
             lane_sequence: self.pool.lane_sequence,
             requests: BoundedVec::truncated(requests),
         };
-        // M14: use a later version only once every replica has approved it.
-        let batch = batch_digest::hashed(batch, self.engine.version());
+        // M12: version 1 is only accepted, never proposed.
+        let batch = batch_digest::hashed(batch, EngineRules::V2);
         let references = BoundedVec::truncated(alloc::vec![batch.reference()]);
         (alloc::vec![batch], references)
     }

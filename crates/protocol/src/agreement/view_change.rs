@@ -30,8 +30,8 @@ impl Replica {
         if view < self.current.view || !self.quorum.has(replica) {
             return;
         }
-        // T10: an older program sends no PACE, so its SUSPECT must wake this replica. T11: without
-        // a quorum, two replicas that suspect the leader would keep each other awake.
+        // T10: a SUSPECT wakes this replica even if its sender's PACE was lost. T11: without a
+        // quorum, two replicas that suspect the leader would keep each other awake.
         if self.reaches_quorum() {
             self.wake();
         }

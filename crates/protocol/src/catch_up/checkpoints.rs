@@ -321,7 +321,6 @@ impl Replica {
         let mut records = alloc::vec![Record::Stable(stable)];
         records.extend(self.charges.records());
         records.extend(self.own_statements.retired.then_some(Record::Retired));
-        records.extend(self.engine.logged_record());
         records.extend(self.lock.certificate.clone().map(Record::Certificate));
         records.extend(self.chain.last_commit.clone().map(Record::Certificate));
         // X5: also keep the NEWVIEW, if the view was entered with a different justification.

@@ -7,8 +7,8 @@ use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use outvote_types::{
-    Block, Certificate, CheckpointCertificate, Digest, EngineCertificate, Evidence, NewView, Phase, Rank,
-    ReplicaId, SignedHeader, View,
+    Block, Certificate, CheckpointCertificate, Digest, Evidence, NewView, Phase, Rank, ReplicaId,
+    SignedHeader, View,
 };
 
 /// The records read from the log at startup, grouped by kind.
@@ -26,7 +26,6 @@ pub(crate) struct LogContents {
     /// Each replica's highest signed statements among the logged certificates and NEWVIEWs (D22).
     pub(crate) statements: BTreeMap<ReplicaId, HighestStatements>,
     pub(crate) retired: bool,
-    pub(crate) engine_certificate: Option<EngineCertificate>,
 }
 
 impl LogContents {
@@ -64,7 +63,7 @@ impl LogContents {
             Record::Evidence(evidence) => self.evidence.push(*evidence),
             Record::Installed { header, .. } => self.installed = Some(*header),
             Record::Retired => self.retired = true,
-            Record::EngineCertificate(certificate) => self.engine_certificate = Some(certificate),
+            Record::EngineCertificate(..) => {}
         }
     }
 

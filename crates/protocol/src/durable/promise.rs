@@ -203,7 +203,6 @@ impl Replica {
                 && let Some(block) = &entry.block
             {
                 entry.written = true;
-                records.extend(self.engine.record_for(block));
                 records.push(Record::Block(Arc::clone(block)));
             }
         }

@@ -164,7 +164,7 @@ impl Replica {
 
     fn try_slow_down(&mut self) {
         if self.is_leader() {
-            // T9: older programs never offer the slow pace, so they keep getting heartbeats.
+            // T9: a peer that has not offered the slow pace still expects heartbeats.
             if !self.are_peers_idle() && !injected_bugs::is_on(Bug::SlowsDownUnasked) {
                 return;
             }

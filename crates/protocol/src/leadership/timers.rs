@@ -182,7 +182,6 @@ impl Replica {
         }
         self.timers.status_at = self.now.plus(self.status_interval_us());
         self.send_status(Recipients::Others);
-        self.send_engine_approval(Recipients::Others);
     }
 
     /// Returns when the next timer expires.

@@ -35,12 +35,9 @@ impl Replica {
         }
     }
 
-    /// M16, E25, D30, R14: returns true if `request` is of a kind that this replica orders at present.
+    /// E25, D30, R14: returns true if `request` is of a kind that this replica orders at present.
     pub(super) fn admits(&self, request: &Request) -> bool {
-        self.engine.admits(request)
-            && self.logic.admits(request)
-            && self.has_space_for(request)
-            && !has_query(request)
+        self.logic.admits(request) && self.has_space_for(request) && !has_query(request)
     }
 
     const fn pool_has_room(&self, bytes: usize) -> bool {

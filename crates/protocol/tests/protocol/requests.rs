@@ -339,7 +339,7 @@ fn a_deferred_request_is_ordered_again() {
     assert_eq!(order(&mut cluster), 2);
 }
 
-// P13: a leader that keeps no early requests, such as an older program, gets them from its peers.
+// P13: a leader that keeps no early requests gets them from its peers.
 #[test]
 fn a_request_that_only_a_follower_resubmits_is_relayed_and_ordered() {
     let mut cluster = Cluster::started(4);

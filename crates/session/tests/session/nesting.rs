@@ -4,17 +4,14 @@ use crate::pools::connected;
 use crate::support::{Cluster, at, key, operation, outcomes, request, verify};
 use outvote_crypto::{Check, Verifier, Verify, sign_nested_request};
 use outvote_session::{Outcome, Output, Pool, Receipt};
-use outvote_types::client::{FEATURES_ID, ToReplica};
+use outvote_types::client::ToReplica;
 use outvote_types::nested::{self, is_nested};
 use outvote_types::{Batch, Block, BoundedVec, Nonce, ReplicaId, Request, RequestBody};
 use std::sync::Arc;
 
-/// Returns a pool to which the `accepting` replicas have reported support for the nested form.
-fn pool_with(cluster: &Cluster, accepting: &[u16]) -> Pool {
+fn open_pool(cluster: &Cluster) -> Pool {
     let mut pool = connected(cluster, verify());
-    pool.set_nesting(true);
     pool.open(at(0), Arc::new(key(1)), Some(Nonce(1)));
-    accepting.iter().for_each(|replica| pool.on_nesting_support(ReplicaId(*replica), true));
     pool
 }
 
@@ -38,13 +35,6 @@ fn forms(outputs: &[Output]) -> Vec<bool> {
     sent(outputs).iter().map(|(_, request)| is_nested(request)).collect()
 }
 
-fn questions(outputs: &[Output]) -> usize {
-    let is_question = |output: &&Output| {
-        matches!(output, Output::Send { message: ToReplica::Inspect { id: FEATURES_ID, .. }, .. })
-    };
-    outputs.iter().filter(is_question).count()
-}
-
 fn is_valid(cluster: &Cluster, request: &Request) -> bool {
     let signatures = request.signatures(cluster.keyring.client_domain());
     let checks: Vec<Check> =
@@ -59,83 +49,27 @@ fn nested_request(cluster: &Cluster, texts: &[&str]) -> Request {
 
 /// M17
 #[test]
-fn a_large_request_is_nested_only_if_all_connected_replicas_accept_that() {
+fn a_request_is_nested_from_sixteen_operations() {
     let cluster = Cluster::new(4);
-    assert_eq!(forms(&submit(&mut pool_with(&cluster, &[]), 0, 16)), [false; 2]);
-    assert_eq!(forms(&submit(&mut pool_with(&cluster, &[0, 1, 2]), 0, 16)), [false; 2]);
-    let after = |change: fn(&mut Pool), operations: usize| {
-        let mut pool = pool_with(&cluster, &[0, 1, 2, 3]);
-        change(&mut pool);
-        forms(&submit(&mut pool, 0, operations))
-    };
-    assert_eq!(after(|_| {}, 15), [false; 2]);
-    assert_eq!(after(|_| {}, 16), [true; 2]);
-    assert_eq!(after(|pool| pool.on_link(ReplicaId(3), false), 16), [true; 2]);
-    assert_eq!(after(|pool| pool.on_nesting_support(ReplicaId(3), false), 16), [false; 2]);
-    assert_eq!(after(|pool| pool.set_nesting(false), 16), [false; 2]);
-}
-
-/// M17
-#[test]
-fn a_liar_alone_cannot_make_a_request_nested() {
-    let mut pool = pool_with(&Cluster::new(4), &[0]);
-    (1..4).for_each(|replica| pool.on_link(ReplicaId(replica), false));
-    assert_eq!(forms(&submit(&mut pool, 0, 16)), [false]);
-}
-
-/// M17
-#[test]
-fn replicas_are_asked_once_a_second_while_requests_are_large() {
-    let mut pool = pool_with(&Cluster::new(4), &[]);
-    let asked = [(0, 15), (0, 16), (999, 16), (1_000, 16)]
-        .map(|(now, size)| questions(&submit(&mut pool, now, size)));
-    assert_eq!(asked, [0, 4, 0, 4]);
+    assert_eq!(forms(&submit(&mut open_pool(&cluster), 0, 15)), [false; 2]);
+    assert_eq!(forms(&submit(&mut open_pool(&cluster), 0, 16)), [true; 2]);
 }
 
 /// M17, R3
 #[test]
-fn a_timeout_resends_the_flat_form_and_a_result_for_either_form_counts() {
+fn a_timeout_resends_the_nested_form_and_a_result_for_either_form_counts() {
     let mut cluster = Cluster::new(4);
-    let mut pool = pool_with(&cluster, &[0, 1, 2, 3]);
+    let mut pool = open_pool(&cluster);
     let (_, first) = sent(&submit(&mut pool, 0, 16)).remove(0);
-    assert!(is_nested(&first) && is_valid(&cluster, &first));
+    assert!(is_valid(&cluster, &first));
     pool.tick(at(2_000));
+    assert_eq!(forms(&pool.drain()), [true; 4]);
     let flat = request(&cluster, &key(1), 1, &["x"; 16]);
-    let outputs = pool.drain();
-    assert_eq!(sent(&outputs), [0, 1, 2, 3].map(|to| (to, flat.clone())));
-    assert_eq!(forms(&outputs), [false; 4]);
-    let block = cluster.applied(&[first]);
+    let block = cluster.applied(&[flat]);
     for replica in [0, 1] {
         pool.on_message(at(2_001), ReplicaId(replica), cluster.results(replica, &block));
     }
     assert!(matches!(outcomes(&pool.drain())[..], [(1, Outcome::Committed(_))]));
-}
-
-/// M17
-#[test]
-fn a_replica_that_reconnects_gets_the_flat_form_because_it_may_be_older() {
-    let cluster = Cluster::new(4);
-    let mut pool = pool_with(&cluster, &[0, 1, 2, 3]);
-    assert_eq!(forms(&submit(&mut pool, 0, 16)), [true; 2]);
-    pool.on_link(ReplicaId(0), false);
-    pool.on_link(ReplicaId(0), true);
-    let _ = pool.drain();
-    pool.on_link(ReplicaId(3), false);
-    let to_leader: Vec<_> = sent(&pool.drain()).into_iter().filter(|(to, _)| *to == 0).collect();
-    assert!(matches!(&to_leader[..], [(_, request)] if !is_nested(request) && is_valid(&cluster, request)));
-}
-
-/// M17
-#[test]
-fn a_nested_request_from_elsewhere_is_never_signed_again() {
-    let cluster = Cluster::new(4);
-    let (mut pool, request) = (pool_with(&cluster, &[]), nested_request(&cluster, &["x"]));
-    let _ = pool.submit_signed(at(0), request.clone()).unwrap();
-    let outputs = pool.drain();
-    assert_eq!((sent(&outputs).len(), questions(&outputs)), (0, 2), "the pool must ask for support first");
-    pool.on_nesting_support(ReplicaId(2), true);
-    pool.tick(at(2_000));
-    assert_eq!(sent(&pool.drain()), [(2, request)]);
 }
 
 /// M15, R5

@@ -17,3 +17,4 @@ mod replays;
 mod run_twice;
 mod slow;
 mod tls;
+mod wire_versions;

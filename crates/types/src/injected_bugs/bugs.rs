@@ -50,8 +50,6 @@ bugs! {
     OverdrawnLeaderPrepared: "V27", "An overdrawn leader's blocks are prepared until its view ends";
     ReserveUsedForRequests: "D30", "The last disk space is used for clients' requests";
     PeersStayQuiet: "T10", "A quiet replica ignores a peer's wish for the normal pace";
-    UnapprovedRulesPrepared: "M14", "A block is prepared although an older member cannot decode it";
-    NestedRequestAdmitted: "M16", "A nested request enters the pool before the engine rules allow it";
     LockLostAtRestart: "D21", "The lock is forgotten at a restart";
     LeaseLostAtRestart: "D7", "The lease is forgotten at a restart";
     PrepareBeyondLease: "D3", "PREPAREs are sent without a lease";

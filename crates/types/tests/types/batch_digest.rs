@@ -3,8 +3,8 @@
 use outvote_types::EngineRules::{V1, V2};
 use outvote_types::batch_digest::hashed;
 use outvote_types::{
-    Batch, Blob, BoundedVec, Data, Digest, EngineApproval, EngineRules, Hashed, Nonce, Operation, PublicKey,
-    ReplicaId, Request, RequestBody, Signable, Signature, decode, encode,
+    Batch, Blob, BoundedVec, Data, Digest, EngineRules, Hashed, Nonce, Operation, PublicKey, ReplicaId,
+    Request, RequestBody, Signature, decode, encode,
 };
 
 fn batch(payload: &[u8], signature: u8) -> Batch {
@@ -36,14 +36,14 @@ fn the_second_digest_covers_the_ids_and_signatures_of_the_requests() {
 
 /// M1, M12
 #[test]
-fn a_list_keeps_each_version_and_older_programs_read_only_the_first() {
+fn a_list_keeps_each_version_and_is_an_ordinary_list_under_the_first() {
     for versions in [&[][..], &[V1], &[V2], &[V1, V2, V1], &[V2, V1], &[V2; 8]] {
         let data = Data::Batches(list(versions));
         let bytes = encode(&data);
         assert_eq!(decode::<Data>(&bytes).unwrap(), data);
-        // Older programs decode the bytes after the message's tag as an ordinary list.
-        let older = decode::<BoundedVec<Hashed<Batch>, 8>>(&bytes[1..]).ok();
-        assert_eq!(older, (!versions.contains(&V2)).then(|| list(versions)));
+        // Stored blocks of version 1 have an ordinary list after the message's tag.
+        let plain = decode::<BoundedVec<Hashed<Batch>, 8>>(&bytes[1..]).ok();
+        assert_eq!(plain, (!versions.contains(&V2)).then(|| list(versions)));
     }
     let bytes = encode(&Data::Batches(list(&[V2])));
     assert_eq!(bytes[1..5], [1, 0, 1, 0]);
@@ -52,11 +52,4 @@ fn a_list_keeps_each_version_and_older_programs_read_only_the_first() {
         other[1..5].copy_from_slice(&start);
         assert!(decode::<Data>(&other).is_err(), "{start:?}");
     }
-}
-
-/// M13
-#[test]
-fn an_approval_is_hashed_with_its_own_prefix() {
-    let approval = EngineApproval { version: V2, replica: ReplicaId(3) };
-    assert_eq!(approval.digest(), Digest::of(b"outvote/engine-rules\x02\x03\x00"));
 }

@@ -142,7 +142,7 @@ pub(super) fn visit(message: &mut Message, to: FieldVisitor<'_>) {
             to("head", FieldMut::OldHead(&mut m.head));
         }
         // Dropping and replaying this message already covers both of its values.
-        Message::Pace(_) | Message::EngineApproval(_) | Message::EngineCertificate(_) => {}
+        Message::Pace(_) => {}
     }
 }
 

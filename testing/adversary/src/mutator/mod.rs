@@ -194,9 +194,7 @@ fn signed_again(context: &LiarContext, message: Message, field: &str) -> Message
         | Message::Relay(_)
         | Message::Data(_)
         | Message::Reminder(_)
-        | Message::Pace(_)
-        | Message::EngineApproval(_)
-        | Message::EngineCertificate(_)) => others,
+        | Message::Pace(_)) => others,
     }
 }
 

@@ -34,6 +34,6 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         Record::Retired,
     ];
     all.extend(samples::evidence().into_iter().map(|evidence| Record::Evidence(evidence.into())));
-    let certificate = Record::EngineCertificate(samples::engine_certificate());
+    let certificate = Record::EngineCertificate(2, samples::engine_approvals());
     all.iter().map(encode).chain([encode(&promise), encode(&certificate)]).collect()
 }

@@ -170,7 +170,6 @@ impl Epochs {
         plan.forget_after_us = first.forget_after_us;
         (plan.gives_up_blocks, plan.flush_lasts_blocks) = (first.gives_up_blocks, first.flush_lasts_blocks);
         (plan.clients, plan.sessions) = (0, 0);
-        plan.tunables.engine_rules_max = first.tunables.engine_rules_max;
         plan.tunables.delegation_signatures_min = first.tunables.delegation_signatures_min;
         plan.tunables.delegation_slack_us = first.tunables.delegation_slack_us;
         let before = &self.worlds[self.epoch()];

@@ -88,7 +88,7 @@ impl Epochs {
         }
     }
 
-    /// H42: lets these members propose a removal in version 1, as older programs or liars would.
+    /// H42: lets these members propose a removal in version 1, as liars would.
     /// The operators of all members then try to approve it.
     ///
     /// # Errors

@@ -169,9 +169,7 @@ impl Epochs {
 #[must_use]
 pub fn run_seed(seed: u64) -> SeedSummary {
     let (trust, replicas) = cluster_mode_for_seed(seed, None, None);
-    let mut plan = Plan::among(trust, seed, replicas.min(MEMBERS_MAX))
-        .with_engine_rules_of_seed()
-        .with_delegation_of_seed();
+    let mut plan = Plan::among(trust, seed, replicas.min(MEMBERS_MAX)).with_delegation_of_seed();
     plan.requests_per_client = plan.requests_per_client.min(REQUESTS);
     let mut story = SeedSummary::default();
     let failure = caught(|| {

@@ -173,9 +173,9 @@ fn a_change_takes_effect_although_each_block_runs_for_longer_than_the_view_timeo
 
 // H42, Scenario 85
 #[test]
-fn a_version_1_change_is_approved_only_if_an_honest_member_needs_it() {
+fn no_honest_member_approves_a_version_1_change() {
     assert_eq!(final_state::members_propose_version_1(&[0]), Ok(false));
-    assert_eq!(final_state::members_propose_version_1(&[0, 1]), Ok(true));
+    assert_eq!(final_state::members_propose_version_1(&[0, 1]), Ok(false));
 }
 
 // C18, Scenario 75

@@ -3,8 +3,7 @@
 //!
 //! The replicas run without a `World`, whose checkers add work and whose replicas share decoded
 //! messages and hashes. Clients send only to the leader, and their own work is not counted. Each
-//! load spans two checkpoints, so that postponed work is included. The replicas use the latest
-//! engine rules.
+//! load spans two checkpoints, so that postponed work is included.
 
 use super::SWITCH;
 use outvote_crypto::{Check, Ed25519, RequestChecker, Scheme, sign_nested_request, sign_request};
@@ -17,8 +16,8 @@ use outvote_sim::plan::START_US;
 use outvote_sim::{Plan, keys};
 use outvote_types::counters::{self, Counter};
 use outvote_types::{
-    Blob, BoundedVec, Committee, Domain, EngineRules, Nonce, Operation, PublicKey, ReplicaId, Request,
-    RequestBody, ResultKind, Signature, encode,
+    Blob, BoundedVec, Committee, Domain, Nonce, Operation, PublicKey, ReplicaId, Request, RequestBody,
+    ResultKind, Signature, encode,
 };
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -102,7 +101,6 @@ fn costs_of(load: Load, sign: Sign) -> [f64; 6] {
     let mut plan = Plan { real_signatures: true, ..Plan::quiet(1, REPLICAS) };
     plan.parameters.checkpoint_interval = load.blocks_per_checkpoint;
     plan.tunables = outvote_replica::Tunables::default();
-    plan.tunables.engine_rules_max = EngineRules::LATEST;
     let (committee, _) = plan.committee();
     let rounds = signed_requests(load, sign, &committee);
     let mut cluster = Cluster::start(&plan, &committee);
@@ -183,7 +181,7 @@ struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the replicas, and waits for their first block and the latest engine rules.
+    /// Starts the replicas, and waits for their first block.
     fn start(plan: &Plan, committee: &Committee) -> Self {
         let signatures = Arc::new(Signatures::default());
         let ids = || (0..REPLICAS as u16).map(ReplicaId);
@@ -216,9 +214,7 @@ impl Cluster {
             cluster.perform(at, actions);
             cluster.perform_ledger_outputs(at, outputs);
         }
-        cluster.run_until(|cluster| {
-            cluster.all(|status| status.executed.0 > 0 && status.engine_rules == EngineRules::LATEST)
-        });
+        cluster.run_until(|cluster| cluster.all(|status| status.executed.0 > 0));
         cluster
     }
 

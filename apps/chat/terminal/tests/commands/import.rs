@@ -214,8 +214,6 @@ fn ten_receipts_hold(cluster: &Demo, history: &[Value]) {
         let message = &history[step * (history.len() - 1) / 9];
         let [sequence, position] = ["sequence", "position"].map(|field| message[field].to_string());
         cluster.json(&["receipt", "get", &sequence, &position, "-o", "receipt.json"]);
-        let receipt = std::fs::read_to_string(cluster.stage.path("receipt.json")).unwrap();
-        assert!(receipt.contains("outvote-receipt/1"), "earlier releases cannot verify {receipt}");
         let offline = ["receipt", "verify", "receipt.json", "--committee", "demo/committee.toml"];
         let verdict = cluster.stage.json(&offline);
         assert_eq!((&verdict["valid"], &verdict["applied"]), (&Value::Bool(true), &Value::Bool(true)));

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 ///
 /// [`NodeHandle::status`](crate::NodeHandle::status) returns the status of your own replica, and
 /// [`Status::from_json`] reads that of another. A status is not proven, so a liar can claim
-/// anything in it. The HTTP route `/status` omits `push`, `former_evidence`, `engine_rules`,
+/// anything in it. The HTTP route `/status` omits `push`, `former_evidence`,
 /// `rules`, `execution`, `forgeries`, `forget_after_seconds`, `forget_by_us`, `disk` and
 /// `oldest_block`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,7 +38,7 @@ pub struct Status {
     pub committee: String,
     /// The ID of the reporting replica, or 65535 if it is not a member.
     pub me: u16,
-    /// The reporting replica's role, or `None` if its release predates membership changes.
+    /// The reporting replica's role, or `None` if it is not reported.
     pub standing: Option<Standing>,
     /// The members that are known to have entered this epoch.
     pub entered: Vec<u16>,
@@ -74,9 +74,6 @@ pub struct Status {
     /// Proofs of misbehaviour by replicas that are no longer members.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "tolerant::optional_proofs")]
     pub former_evidence: Option<Vec<FormerEvidence>>,
-    /// The engine's rules version, which is 1 until every replica has approved a later one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub engine_rules: Option<u8>,
     /// The application's rules version, if the replica reports it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rules: Option<RulesStatus>,
@@ -147,7 +144,7 @@ impl Status {
     }
 }
 
-/// A release that does not compare clocks knows of no disagreement.
+/// A status without the field reports no disagreement.
 const fn clocks_agree_by_default() -> bool {
     true
 }

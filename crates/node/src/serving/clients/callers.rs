@@ -10,7 +10,7 @@ use outvote_crypto::{Check, check_delegation};
 use outvote_ledger::{Input, Reading};
 use outvote_types::caller::{CallerQuery, Purpose, introduction_bytes};
 use outvote_types::client::{FEATURES_ID, FEATURES_REPORT};
-use outvote_types::{Blob, EngineRules, PublicKey, Signature, ToClient, ToReplica};
+use outvote_types::{Blob, PublicKey, Signature, ToClient, ToReplica};
 
 /// The codes and messages of the rejections of caller queries. They must never change, because
 /// clients accept a response only if several replicas send the same bytes.
@@ -111,12 +111,9 @@ impl<'a> Callers<'a> {
 
     fn send_features(&self) {
         let state = &self.context.state;
-        // M16: nested requests are accepted from the switch of the engine rules on.
-        let nested = state.status.engine_rules() >= EngineRules::V2.number();
         // R17: a client moves its watches away from a replica that falls behind.
         let (private, executed) = (state.proven_keys.is_private, state.status.executed().borrow().0);
-        let features =
-            serde_json::json!({"watches": true, "private": private, "nested": nested, "executed": executed});
+        let features = serde_json::json!({"private": private, "executed": executed});
         let json = Blob::new(features.to_string().into_bytes()).unwrap_or_default();
         self.send(ToClient::Report { id: FEATURES_ID, json });
     }

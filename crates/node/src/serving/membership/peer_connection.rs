@@ -94,9 +94,7 @@ impl Connection {
         self.writer.send(frames).await.map_err(|error| error.to_string())?;
         loop {
             let frame = self.reader.next().await.map_err(|error| error.to_string())?;
-            let frame = frame.ok_or_else(|| {
-                format!("{} closed the connection, so it may run an older version", self.address)
-            })?;
+            let frame = frame.ok_or_else(|| format!("{} closed the connection", self.address))?;
             match decode(&frame).map_err(|error| error.to_string())? {
                 // Skip the messages that every client receives unsolicited.
                 ToClient::Welcome { .. } | ToClient::NotYet(_) => {}

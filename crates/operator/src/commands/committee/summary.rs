@@ -144,7 +144,8 @@ impl ChangeSummary {
 
     fn warn_of_machines(&mut self, hooks: &dyn Hooks, file: &CommitteeFile, report: &ClusterStatus) {
         for replica in &report.replicas {
-            let (label, is_missing) = (replica_label(replica), is_offline(replica) || replica.observer);
+            let label = replica_label(replica);
+            let is_missing = is_offline(replica) || replica.observer || replica.version_mismatch.is_some();
             if self.leave.contains(&replica.id) {
                 self.warnings
                     .extend(hooks.removal_warning().map(|warning| format!("{label} leaves. {warning}")));
@@ -164,12 +165,6 @@ impl ChangeSummary {
                     )
                 }
                 (false, true) => format!("{label} is not voting, but stays in the committee"),
-                (false, false) if replica.reachable && replica.standing.is_none() => {
-                    format!(
-                        "{label} runs an older program, which would stop at this change because it does \
-                         not support membership changes. Upgrade it first"
-                    )
-                }
                 _ => continue,
             });
         }

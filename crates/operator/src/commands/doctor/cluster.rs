@@ -13,6 +13,7 @@ use crate::common::history_report;
 use crate::common::logic_report::LogicReport;
 use crate::common::rules_report::RulesReport;
 use crate::common::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
+use crate::common::upgrade_report::UpgradeReport;
 use crate::fork::{Divergence, Fork};
 use crate::membership::{self, Obstacle};
 use crate::rejoining::approval_warning;
@@ -50,7 +51,7 @@ pub(super) fn examine(
         findings.push(Finding::fail("committee", message, fix));
     }
     findings.push(trust(report));
-    if membership::is_unreachable(report) && !report.demo {
+    if membership::is_unreachable(report) && !report.demo && UpgradeReport::of(report).is_none() {
         let fix = format!(
             "check this machine's network connection, and that the replicas are running. {FETCH_ADVICE}"
         );
@@ -58,7 +59,7 @@ pub(super) fn examine(
     }
     let replicas = &report.replicas;
     let top = report.confirmed_maximum(|replica| replica.executed);
-    for replica in replicas {
+    for replica in replicas.iter().filter(|replica| replica.version_mismatch.is_none()) {
         findings.push(match replica.reachable {
             true => check_replica(replica, top, report),
             false => report_unreachable(replica, report, stopped),
@@ -206,6 +207,11 @@ fn report_forgeries(replica: &MemberStatus, report: &ClusterStatus) -> Option<Fi
 
 /// Checks whether a quorum of replicas can vote, as far as this machine can tell.
 fn quorum(report: &ClusterStatus, home: &Path) -> Finding {
+    // M18: replicas of another release are running, so none of the remedies below applies.
+    if let Some(upgrade) = UpgradeReport::of(report) {
+        let (found, fix) = upgrade.describe(report);
+        return Finding::fail("upgrade", found, fix);
+    }
     let votes = Votes::count(report);
     let Some(shortage) = votes.shortage() else {
         let Votes { n, needed, voting, reachable_by_peers, .. } = votes;
@@ -386,7 +392,7 @@ fn clocks(report: &ClusterStatus, replicas: &[MemberStatus], findings: &mut Vec<
         findings.push(Finding::unchecked(
             "clocks",
             format!("the clock of {} could not be compared with any other", replica_list(&unknown)),
-            "check that these machines use NTP. Replicas that run an older version do not report their time",
+            "check that these machines use NTP",
         ));
     }
 }

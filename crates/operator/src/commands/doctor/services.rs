@@ -25,7 +25,7 @@ pub(super) fn examine(report: &ClusterStatus, findings: &mut Vec<Finding>) {
         findings.extend(lack_of_space(subject("disk space"), replica.disk));
         if replica.reachable && replica.disk == DiskStatus::default() {
             let message = "not checked, because the replica does not report its free space";
-            let fix = "its operator must watch that disk, or upgrade the program if it is an older one";
+            let fix = "its operator must watch that disk";
             findings.push(Finding::unchecked(subject("disk space"), message, fix));
         }
         findings.extend(blob_status::missing(replica, report).map(|message| {

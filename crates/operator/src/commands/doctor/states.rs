@@ -7,7 +7,7 @@ use crate::common::cluster_status::ClusterStatus;
 use crate::fork::Divergence;
 use outvote::committee::ReplicaId;
 use outvote::{Client, CommitteeFile};
-use outvote_node::{Status, replica_list};
+use outvote_node::replica_list;
 use outvote_transport::Connector;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -61,13 +61,8 @@ async fn request_after(
 }
 
 async fn request_digests(client: &Client, id: ReplicaId) -> Option<BTreeMap<u64, String>> {
-    if let Ok(DigestReport { digests }) = serde_json::from_str(&client.inspect(id, "digests").await.ok()?) {
-        return Some(digests);
-    }
-    // An older release reports only its latest digest.
-    let status = Status::from_json(client.inspect(id, "status").await.ok()?)?;
-    let own = status.replicas.get(usize::from(status.me)).filter(|own| !own.state_digest.is_empty())?;
-    Some(BTreeMap::from([(own.state_digest_at, own.state_digest.clone())]))
+    let report: DigestReport = serde_json::from_str(&client.inspect(id, "digests").await.ok()?).ok()?;
+    Some(report.digests)
 }
 
 /// Returns true if no replica is worth waiting for. Other findings explain those that do not
@@ -123,8 +118,7 @@ fn report_agreement(report: &ClusterStatus) -> Finding {
     if report.n == 1 {
         return Finding::pass("state", "there is only one replica, so there is nothing to compare");
     }
-    let fix = "run `outvote doctor` again when all replicas are running and have caught up. A replica with an \
-         older program may only be compared while nobody writes";
+    let fix = "run `outvote doctor` again when all replicas are running and have caught up";
     let Some((block, compared)) = common_block(report).filter(|(_, ids)| ids.len() > 1) else {
         let message = "the states were not compared, because no two replicas reported the same recent block";
         return Finding::unchecked("state", message, fix);

@@ -43,7 +43,7 @@ async fn read(connector: &Connector, token: &JoinToken) -> Option<ClockReading> 
 }
 
 /// Fails if the clocks are far apart. Warns if they differ enough to cost a vote, or cannot be
-/// compared. The founder of a successor reports no time if it runs an older release.
+/// compared.
 pub(super) async fn compare(connector: &Connector, token: &JoinToken) -> Result<(), Failure> {
     let Ok(Some(ClockReading { ahead_us, error_us })) =
         tokio::time::timeout(TIMEOUT, read(connector, token)).await

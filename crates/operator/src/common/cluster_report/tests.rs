@@ -1,4 +1,4 @@
-//! Tests the merging of statuses from older, newer and lying replicas.
+//! Tests the merging of statuses from newer and lying replicas.
 
 use super::*;
 use crate::blob_status;
@@ -32,15 +32,6 @@ async fn a_replica_without_a_usable_response_is_printed_as_offline() {
     for response in [json!(7), json!({}), json!({"replicas": [7]})] {
         assert_eq!(json!(merged(&[response]).await.replicas[0]), offline);
     }
-}
-
-#[tokio::test]
-async fn fields_that_an_older_release_lacks_are_derived_or_left_out() {
-    let report = merged(&[json!({"replicas": [{"reachable": true, "observer": true}]})]).await;
-    let old = &report.replicas[0];
-    assert_eq!((old.may_vote, old.engine_rules, old.standing), (Some(false), Some(1), None));
-    let shown = json!(old);
-    assert_eq!([shown.get("blobs"), shown.get("disk_stuck")], [None, None]);
 }
 
 #[tokio::test]

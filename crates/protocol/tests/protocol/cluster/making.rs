@@ -158,7 +158,6 @@ pub(super) fn sign(draft: Draft) -> (Message, bool) {
         Draft::Status(status) => Message::Status(signed(status)),
         Draft::Checkpoint(vote) => Message::Checkpoint(signed(vote).into()),
         Draft::Fetch(fetch) => Message::Fetch(signed(fetch)),
-        Draft::EngineApproval(approval) => Message::EngineApproval(signed(approval)),
         Draft::Ready(message) => return (*message, false),
     };
     (message, true)

@@ -226,10 +226,7 @@ pub(super) fn change_field(message: &mut Message, script: &mut Script, received:
             1 => digest(&mut found.state_root, script, received),
             _ => signers(&mut found.votes, script),
         },
-        Message::Evidence(_)
-        | Message::Pace(_)
-        | Message::EngineApproval(_)
-        | Message::EngineCertificate(_) => {}
+        Message::Evidence(_) | Message::Pace(_) => {}
         Message::Relay(requests) => list(requests, script),
         Message::Fetch(fetch) => mutate_fetch(&mut fetch.body, script, received),
         Message::Data(data) => answer(data, script, received),

@@ -40,7 +40,6 @@ pub(super) fn resign(message: &mut Message, context: &LiarContext, forge_others:
         Message::Status(status) => sign_again(status, context, forge_others),
         Message::Checkpoint(vote) => sign_again(vote, context, forge_others),
         Message::Fetch(fetch) => sign_again(fetch, context, forge_others),
-        Message::EngineApproval(approval) => sign_again(approval, context, forge_others),
         Message::Evidence(evidence) => proof(evidence, context, forge_others),
         Message::Reminder(reminder) => {
             for vote in [&mut reminder.prepare, &mut reminder.commit].into_iter().flatten() {
@@ -54,8 +53,7 @@ pub(super) fn resign(message: &mut Message, context: &LiarContext, forge_others:
         | Message::Stable(_)
         | Message::Relay(_)
         | Message::Data(_)
-        | Message::Pace(_)
-        | Message::EngineCertificate(_) => {}
+        | Message::Pace(_) => {}
     }
 }
 

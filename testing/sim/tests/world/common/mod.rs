@@ -5,7 +5,6 @@ pub mod budgets;
 pub mod busy_leaders;
 pub mod checkpoint_requests;
 pub mod delegation;
-pub mod engine_rules;
 pub mod forgetting;
 pub mod leader_changes;
 pub mod quiet;

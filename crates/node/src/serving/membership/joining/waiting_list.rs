@@ -185,7 +185,6 @@ impl WaitingRoom {
         }
         let mut names = places.map(|place| place.name.as_bytes()).chain(others.map(|other| &*other.name));
         let own_name = String::from_utf8_lossy(&applicant.name);
-        // Older programs could not decode a separate refusal for a name.
         names
             .any(|name| is_same_name(&String::from_utf8_lossy(name), &own_name))
             .then_some(JoinRefusal::InvalidIdentity)
