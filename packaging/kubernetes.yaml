@@ -18,7 +18,7 @@ metadata:
   name: outvote
 spec:
   clusterIP: None
-  # A replica becomes ready only after it has reached the others.
+  # The replicas must find each other while they start.
   publishNotReadyAddresses: true
   selector: {app: outvote}
   ports:
@@ -43,6 +43,14 @@ spec:
   # Scaling does not change the committee. Use `outvote committee` for that.
   replicas: 4
   podManagementPolicy: Parallel
+  # Gives an upgraded replica time to catch up before the next one stops.
+  minReadySeconds: 30
+  updateStrategy:
+    type: RollingUpdate
+    # Pods whose probe is /readyz all become unready in the middle of an upgrade, which must not stop
+    # it. Kubernetes without the feature MaxUnavailableStatefulSet ignores this, and replaces one
+    # pod at a time.
+    rollingUpdate: {maxUnavailable: 100%}
   selector:
     matchLabels: {app: outvote}
   template:
@@ -92,8 +100,10 @@ spec:
           livenessProbe:
             httpGet: {path: /livez, port: http}
             timeoutSeconds: 5
+          # Not /readyz: an upgraded replica fails that until a quorum is upgraded, so the rollout would
+          # stop after the first pod. Use /readyz for alerts and in your load balancer.
           readinessProbe:
-            httpGet: {path: /readyz, port: http}
+            httpGet: {path: /livez, port: http}
             timeoutSeconds: 5
           resources:
             requests: {cpu: 250m, memory: 256Mi}

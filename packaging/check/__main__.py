@@ -103,6 +103,9 @@ def kubernetes(_: Path) -> None:
         replicas["podManagementPolicy"] == "Parallel", "the first replica would wait for the others forever"
     )
     require(replicas["replicas"] >= 3 * budget["maxUnavailable"] + 1, "evictions could stop the cluster")
+    (container,) = replicas["template"]["spec"]["containers"]
+    probed = {value["httpGet"]["path"] for key, value in container.items() if key.endswith("Probe")}
+    require(probed == {"/livez"}, "an upgrade would stop at the first replica, which waits for the others")
 
 
 def wait_for_cluster(outvote: Callable[..., str], name: str) -> None:
