@@ -5,7 +5,7 @@ use super::authorization::{LocalReader, is_by_invitation};
 use super::error::{ask, ask_bytes, from_client};
 use super::extract::{QueryString, optional_key};
 use super::gateway::Gateway;
-use super::legacy::READER;
+use super::local_view::READER;
 use axum::extract::State;
 use axum::http::StatusCode;
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, is_personal};

@@ -8,7 +8,7 @@ use super::authorization::ReadAuthorizer;
 use outvote_node::{AppRoutes, NodeHandle};
 
 /// The OpenAPI description of the key parameter with which rules version 1 shows a private room.
-const READER: &str =
+pub(super) const READER: &str =
     "a public key in hexadecimal, which is not authenticated; use /api/v1/ask for private rooms";
 
 pub(super) fn routes(handle: &NodeHandle) -> AppRoutes {
