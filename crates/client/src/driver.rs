@@ -178,7 +178,7 @@ impl Driver {
     }
 
     fn try_warn_of_busy(&mut self, now: Instant) {
-        if self.busy_warning.observe(now, self.pool.is_told_busy()) {
+        if self.busy_warning.observe(now, self.is_waiting() && self.pool.is_told_busy()) {
             tracing::warn!("a request is still pending: {BUSY_REASON}");
         }
     }

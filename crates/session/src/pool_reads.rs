@@ -108,7 +108,7 @@ impl Pool {
         let quorum = self.keyring().quorum();
         let Some(query) = self.queries.get_mut(&id) else { return };
         let Some(few) = query.few.take() else { return };
-        let (message, at) = (query.message(id, quorum), query.order_at.min(query.deadline));
+        let (message, at) = (query.message(id, quorum), query.repeat_at.min(query.deadline));
         self.move_query_timer(id, at);
         let others = self.links.reachable().into_iter().filter(|to| !few.has(*to));
         self.outputs.extend(others.filter_map(|to| Some(Output::Send { to, message: message.clone()? })));

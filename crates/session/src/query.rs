@@ -29,6 +29,8 @@ pub(crate) struct Query {
     /// The replicas that have sent a lock or a response.
     heard: ReplicaSet,
     pub(crate) deadline: Instant,
+    /// The time of the first repetition.
+    pub(crate) repeat_at: Instant,
     pub(crate) timer_at: Instant,
     /// R10: for a linearizable query, the lowest lock that each replica has reported since the
     /// query started.
@@ -72,6 +74,7 @@ impl Query {
             asked_at,
             heard: ReplicaSet::default(),
             deadline,
+            repeat_at,
             timer_at: repeat_at.min(deadline),
             locks: None,
             is_read: false,
