@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use outvote_client::{Client, QueryResponse, Relay, RelayError};
-use outvote_node::schema::{count, flag, hexadecimal, object};
+use outvote_node::schema::{count, hexadecimal, object};
 use outvote_node::{ApiError, Route};
 use outvote_types::caller::CallerQuery;
 use serde_json::{Value, json};
@@ -85,12 +85,7 @@ pub(crate) fn about() -> Route {
     let about = "The keys to which a caller query for this gateway is addressed, and its clock";
     Route::new(
         about,
-        object(&[
-            ("presenter", hexadecimal()),
-            ("link_key", hexadecimal()),
-            ("time_us", count()),
-            ("confirms", flag()),
-        ]),
+        object(&[("presenter", hexadecimal()), ("link_key", hexadecimal()), ("time_us", count())]),
     )
 }
 
@@ -103,7 +98,6 @@ pub(crate) async fn describe(State(callers): State<Callers>) -> Result<axum::Jso
         // A node outside the committee relays queries, but serves no blobs.
         "link_key": hex::encode(member.map_or([0; 32], |member| member.link_key.0)),
         "time_us": u64::try_from(now().as_micros()).unwrap_or_default(),
-        "confirms": true,
     })))
 }
 

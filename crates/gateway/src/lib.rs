@@ -14,6 +14,7 @@ pub mod listener_slots;
 
 pub mod answers;
 pub mod cluster;
+pub mod statements;
 pub mod submission;
 
 mod batch;

@@ -3,6 +3,7 @@
 use crate::batch::{self, Batches};
 use crate::callers::{self, Callers};
 use crate::gateway::Gateway;
+use crate::statements::{self, Statements};
 use crate::{answers, cluster, confirm, submission, watch};
 use outvote_node::{AppRoutes, NodeHandle};
 
@@ -15,6 +16,8 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .post("/api/v1/confirm", confirm::about(), confirm::confirm)
         .post("/api/v1/watch", watch::about(), watch::watch)
         .with_state(Callers::new(&gateway))
+        .get("/api/v1/statements", statements::about(), statements::statements)
+        .with_state(Statements::new(handle, &gateway))
         .post("/api/v1/submit-batch", batch::about(), batch::submit)
         .with_state(Batches::new(&gateway))
         .post("/api/v1/submit", submission::about(), submission::submit)

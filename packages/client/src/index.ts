@@ -6,7 +6,6 @@ export type {
   CallOptions,
   Client,
   ConnectBytesOptions,
-  ConnectedClient,
   ConnectOptions,
   Pending,
   Settled,

@@ -41,7 +41,7 @@ async function device(context: TestContext, seed: number, replicasNext = 3) {
   const core = new CoreClient({ key, trust: new Trust(replicas, committee) });
   context.after(() => core.close());
   const caller = { nextNonce: async () => replicasNext, reached: () => undefined };
-  const services = { core, replicas, caller, closed: core.closed, membership: { cluster, predecessors: [], committee } };
+  const services = { core, replicas, caller, closed: core.closed, membership: { cluster, replaced: [], committee } };
   const commands = new Commands(services as unknown as Services, { key, author: key });
   const outbox = new Outbox(`${cluster}/${toHex(key.publicKey)}`);
   await outbox.advance(3);

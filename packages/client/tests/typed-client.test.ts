@@ -17,14 +17,6 @@ const app: App = {
 const ask = (changes: Partial<App>, queryStale: ByteClient['queryStale']) =>
   withTypes({ ...app, ...changes }, { queryStale } as ByteClient).queryStale(7);
 
-test('the deprecated `query` still makes a stale read, without a round of consensus', async () => {
-  const calls: string[] = [];
-  const answer = (name: string) => (_: Uint8Array) => (calls.push(name), Promise.resolve(Uint8Array.of(1, 0)));
-  const client = withTypes(app, { queryStale: answer('stale'), queryLatest: answer('latest') } as ByteClient);
-  assert.deepEqual(await client.query(7), await client.queryLatest(7));
-  assert.deepEqual(calls, ['stale', 'latest']);
-});
-
 test('a query names its version from version 2 on, with the same bytes as in Rust', async () => {
   const sent: string[] = [];
   for (const changes of [{}, { queryVersion: 2 }]) {

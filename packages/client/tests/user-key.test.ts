@@ -5,8 +5,8 @@ import { toHex } from '../src/encoding/bytes.ts';
 import { transact } from '../src/storage/database.ts';
 import { ownKey } from '../src/storage/keys.ts';
 
-const keyOf = async (cluster: string, ...predecessors: string[]) =>
-  toHex((await browserKey({ cluster, predecessors, visited: [] })).publicKey);
+const keyOf = async (cluster: string, ...replaced: string[]) =>
+  toHex((await browserKey({ cluster, replaced, visited: [] })).publicKey);
 
 test('a cluster without a key of its own keeps the key of the first earlier cluster that has one', async () => {
   const [old, other] = [await keyOf('old'), await keyOf('other')];
@@ -33,7 +33,7 @@ test('a user of the first key never falls back to a substitute', async () => {
 test('without a handover, the client reuses an origin’s only key, but does not choose between two', async () => {
   const keys = [await keyOf('one'), await keyOf('two')];
   const after = async (cluster: string, ...visited: string[]) =>
-    (await browserKey({ cluster, predecessors: [], visited })).person;
+    (await browserKey({ cluster, replaced: [], visited })).person;
   assert.equal(await after('three', 'one'), keys[0]);
   assert.ok(!keys.includes(await after('four', 'one', 'two')));
 });

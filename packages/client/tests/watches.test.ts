@@ -11,7 +11,8 @@ test('a watch ignores a response that was verified with an earlier committee', a
     return { epoch, id: String(epoch), block: epoch === 1n ? 999 : 5, answer: { done: Uint8Array.of(Number(epoch)) } };
   };
   const caller = {
-    mark: 0,
+    neededBlock: 0,
+    delivered: () => undefined,
     ask,
     reached: (block: number) => reached.push(block),
     signWatches: () => new Promise(() => undefined),

@@ -31,7 +31,6 @@ mod heard;
 
 mod attested;
 mod live;
-mod statements;
 mod stream_timers;
 
 mod capacity;
@@ -51,7 +50,7 @@ use crate::unconfirmed::Unconfirmed;
 use answers::Answers;
 use axum::extract::DefaultBodyLimit;
 use gateway::Gateway;
-use outvote_gateway::{answers, cluster, extract, gateway, listener_slots};
+use outvote_gateway::{answers, cluster, extract, gateway, listener_slots, statements};
 use outvote_node::{AppRoutes, NodeHandle};
 use statements::Statements;
 use std::time::Duration;

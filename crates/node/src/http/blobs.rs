@@ -48,7 +48,6 @@ pub(super) fn routes(handle: &NodeHandle) -> AppRoutes {
         ("has_manifest", schema::flag()),
         ("missing", schema::list(schema::count())),
         ("approvals", schema::list(schema::hexadecimal())),
-        ("accepts_pieces", schema::flag()),
     ]);
     let about_status =
         Route::new("The chunks that this replica lacks, and the approvals that it knows", report);
@@ -167,7 +166,6 @@ async fn answer(node: &NodeHandle, id: &str, headers: &HeaderMap, action: BlobAc
                 "has_manifest": status.has_manifest,
                 "missing": *status.missing,
                 "approvals": approvals,
-                "accepts_pieces": true,
             });
             Ok(Json(status).into_response())
         }

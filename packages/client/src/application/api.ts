@@ -18,15 +18,6 @@ export type ConnectBytesOptions = {
    * application must identify users by `Context::author`. A browser creates a key by default.
    */
   userKey?: Uint8Array;
-  /**
-   * Like `userKey`, but the key also numbers the requests, unless `deviceSession` is set.
-   *
-   * @deprecated Use `userKey`. If two devices with one `secretKey` send equal commands, both can
-   * report success for a single execution.
-   */
-  secretKey?: Uint8Array;
-  /** Numbers this device's requests under a key of its own. `userKey` always does that. */
-  deviceSession?: boolean;
   /** How often a watch checks that its gateway has withheld nothing. The default is 10,000. */
   checkMs?: number;
 };
@@ -46,7 +37,7 @@ export type Settled<V extends Values = Values> = Pending<V> & ({ output: V['outp
 
 export type ByteValues = Record<keyof Values, Uint8Array>;
 /** A client whose commands, queries and results are the bytes that a raw `Application` sees. */
-export type ByteClient = ConnectedClient<ByteValues>;
+export type ByteClient = Client<ByteValues>;
 
 /** A connection to a cluster. Enough replicas have signed every value that it returns. */
 export type Client<V extends Values = Values> = {
@@ -60,10 +51,16 @@ export type Client<V extends Values = Values> = {
    */
   execute(command: V['command'], options?: CallOptions): Promise<V['output']>;
   /**
-   * @deprecated Use `queryStale` of `ConnectedClient`, which does the same, or `queryLatest` to see
-   * the commands of all clients.
+   * Reads the state. The response provably reflects everything that this client has completed or
+   * read, but may miss the most recent commands of others. Without a `signal`, this throws
+   * `UnreachableError` after 30 seconds.
    */
-  query(query: V['query'], options?: CallOptions): Promise<V['response']>;
+  queryStale(query: V['query'], options?: CallOptions): Promise<V['response']>;
+  /**
+   * Like `queryStale`, but the response provably reflects every command that anybody had completed
+   * before the call. It costs another round trip.
+   */
+  queryLatest(query: V['query'], options?: CallOptions): Promise<V['response']>;
   /**
    * Reports the current response and then each changed one, until you call the returned function.
    * A rejection goes to `onError`, which defaults to `console.error`, and does not end the watch.
@@ -72,13 +69,7 @@ export type Client<V extends Values = Values> = {
   /** Uploads a reserved blob, and returns its certificate. `access` is passed to `may_access`. */
   uploadBlob(id: string, data: Blob, access: V['query'], options?: CallOptions): Promise<Uint8Array>;
   /** Downloads a blob, and verifies it against its ID. */
-  downloadBlob(id: string, access: V['query'], options?: CallOptions): Promise<Uint8Array>;
-  /** Ends all calls and watches. A browser sends its unconfirmed commands on the next visit. */
-  close(): void;
-};
-
-/** The client that `connect` returns. It may gain members, so implement only `Client` yourself. */
-export type ConnectedClient<V extends Values = Values> = {
+  downloadBlob(id: string, access: V['query'], options?: CallOptions): Promise<Uint8Array<ArrayBuffer>>;
   /** Whether the replicas responded at the latest attempt. */
   readonly status: Status;
   /** Tests the connection regularly and reports changes, until you call the returned function. */
@@ -87,17 +78,6 @@ export type ConnectedClient<V extends Values = Values> = {
   pending(): Pending<V>[];
   /** Reports the result of each pending command, until you call the returned function. */
   onSettled(listener: (settled: Settled<V>) => void): () => void;
-  /**
-   * Reads the state. The response provably reflects this client's own completed commands, but may
-   * miss the most recent ones of others. Without a `signal`, this throws `UnreachableError` after
-   * 30 seconds.
-   */
-  queryStale(query: V['query'], options?: CallOptions): Promise<V['response']>;
-  /**
-   * Like `queryStale`, but the response provably reflects every command that anybody had completed
-   * before the call. It costs a round of consensus.
-   */
-  queryLatest(query: V['query'], options?: CallOptions): Promise<V['response']>;
-  /** Downloads a blob, and verifies it against its ID. */
-  downloadBlob(id: string, access: V['query'], options?: CallOptions): Promise<Uint8Array<ArrayBuffer>>;
-} & Omit<Client<V>, 'downloadBlob'>;
+  /** Ends all calls and watches. A browser sends its unconfirmed commands on the next visit. */
+  close(): void;
+};

@@ -54,7 +54,7 @@ export class Batches {
       post: async (origin, path, body, timeoutMs) => {
         const postAll = (requests: unknown[]) => post(origin, '/api/v1/submit-batch', { requests }, timeoutMs);
         const result = count > 1 ? await this.#join(origin, body, payload.length, postAll) : undefined;
-        // A gateway may be busy, or of an earlier release that has no route for batches.
+        // A gateway that is too busy for a batch may still accept a single request.
         return result === undefined || field(result, 'outcome') === undefined ? post(origin, path, body, timeoutMs) : result;
       },
     };

@@ -7,12 +7,13 @@ import type { CoreClient } from '../core-client.ts';
 import { Reader, Writer } from '../encoding/borsh.ts';
 import { concat, toHex, utf8 } from '../encoding/bytes.ts';
 import { count, field, type Json } from '../encoding/json.ts';
-import { checkAnswer, provenBlock, readAnswer, type SignedAnswer } from '../verify/answer.ts';
+import { checkAnswer, claimedBlock, provenBlock, readAnswer, type SignedAnswer } from '../verify/answer.ts';
 import { bytesIn } from '../verify/attestation.ts';
 import { digest } from '../verify/digest.ts';
 import type { Answer } from '../verify/format.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
 import { fetchSignatures } from './confirmation.ts';
+import { LatestBlock } from './latest-block.ts';
 import type { StatusTracker } from './status.ts';
 
 export const Purpose = { Query: 0, NextNonce: 1, Blob: 2 } as const;
@@ -33,11 +34,26 @@ const TIMEOUT_MS = 10_000;
 /** The replicas sign these rejections if a gateway misuses a query. They count as its failure. */
 const GATEWAY_FAULTS = ['caller-not-proven', 'caller-proof-expired'];
 
-/** A verified response, its encoding, its digest in hexadecimal, its block, and its epoch. */
-export type Verified = { answer: Answer; bytes: Uint8Array; id: string; block: number; epoch: bigint };
+/**
+ * A verified response, its encoding, its digest in hexadecimal and its epoch. It describes the
+ * state at some block from `block` to `claimed`.
+ */
+export type Verified = { answer: Answer; bytes: Uint8Array; id: string; block: number; claimed: number; epoch: bigint };
+
+/** `block` is `null` if too few members have signed the response. */
+type Checked = Exchange & { block: number | null };
+
+type AskOptions = {
+  /** The gateway to try first. */
+  first?: Origin | undefined;
+  /** If the response is still this one, only its signatures are fetched. */
+  known?: Verified | undefined;
+  /** Whether the response must include every write that anybody had completed before the call. */
+  isLatest?: boolean;
+};
 
 /** What a gateway claims about itself. Nothing in it is signed. */
-type Gateway = { presenter: Uint8Array; linkKey: Uint8Array; confirms: boolean; aheadMs: number; fetchedMs: number };
+type Gateway = { presenter: Uint8Array; linkKey: Uint8Array; aheadMs: number; fetchedMs: number };
 
 /** Returns true if this unverified response reports that the gateway misused the query. */
 export function isGatewayFault(json: Json): boolean {
@@ -48,6 +64,8 @@ export function isGatewayFault(json: Json): boolean {
 export class Caller {
   /** The latest block that this client has seen. Responses from earlier blocks are outdated. */
   mark = 0;
+  /** No response that the user has got is from a later block. Each such response replaces it. */
+  #claim = { block: 0 };
   readonly #replicas: Replicas;
   readonly #core: CoreClient;
   readonly #status: StatusTracker;
@@ -67,6 +85,16 @@ export class Caller {
     this.mark = Math.max(this.mark, block);
   }
 
+  /** A response from this block or a later one is not older than any that the user has got. */
+  get neededBlock(): number {
+    return Math.max(this.mark, this.#claim.block);
+  }
+
+  /** Records that the user gets this response, so that no later one may be older. */
+  delivered({ claimed }: Verified): void {
+    this.#claim = { block: Math.max(this.#claim.block, claimed) };
+  }
+
   /** Forgets a gateway's claims after a failure, because a restart changes them. */
   forget({ url }: Origin): void {
     this.#gateways.delete(url);
@@ -84,8 +112,7 @@ export class Caller {
       if (presenter.length !== 32 || linkKey.length !== 32 || timeUs === null) {
         throw new UnreachableError('the gateway’s description of itself is malformed');
       }
-      const confirms = field(json, 'confirms') === true;
-      gateway = { presenter, linkKey, confirms, aheadMs: Math.floor(timeUs / 1_000) - Date.now(), fetchedMs: Date.now() };
+      gateway = { presenter, linkKey, aheadMs: Math.floor(timeUs / 1_000) - Date.now(), fetchedMs: Date.now() };
       this.#gateways.set(origin.url, gateway);
     }
     return gateway;
@@ -96,11 +123,10 @@ export class Caller {
     return this.#sign(await this.#gateway(origin, GATEWAY_KEPT_MS), purpose, query, key);
   }
 
-  /** Signs the queries of a stream, and says whether its gateway can leave out known responses. */
-  async signWatches(origin: Origin, queries: Uint8Array[]): Promise<{ questions: Uint8Array[]; confirms: boolean }> {
+  /** Signs the queries of a stream. */
+  async signWatches(origin: Origin, queries: Uint8Array[]): Promise<Uint8Array[]> {
     const gateway = await this.#gateway(origin, GATEWAY_KEPT_FOR_WATCHES_MS);
-    const questions = await Promise.all(queries.map((query) => this.#sign(gateway, Purpose.Query, query)));
-    return { questions, confirms: gateway.confirms };
+    return Promise.all(queries.map((query) => this.#sign(gateway, Purpose.Query, query)));
   }
 
   async #sign(
@@ -119,44 +145,38 @@ export class Caller {
     return concat(head, Uint8Array.of(1), delegation, await key.sign(signed), new Writer().blob(query).bytes());
   }
 
-  /** Returns `known` with new signatures, or `null` if the whole response has to be fetched. */
-  async #confirm(origin: Origin, query: Uint8Array, known: Verified): Promise<Exchange | null> {
-    const gateway = await this.#gateway(origin, GATEWAY_KEPT_FOR_WATCHES_MS);
-    if (!gateway.confirms) {
-      return null;
-    }
-    const signed = await this.#sign(gateway, Purpose.Query, query);
-    const json = { answer: toHex(known.bytes), signatures: await fetchSignatures(origin, signed, TIMEOUT_MS) };
+  async #checked(query: Uint8Array, json: Json): Promise<Checked> {
     const { committee } = this.#core;
-    const checked = { epoch: committee.epoch, signed: await checkAnswer(json, signed, committee) };
-    // Signatures that do not fit are no sign of a lie, because the response may have changed.
-    return provenBlock(checked.signed, committee) === null ? null : { query: signed, json, checked };
+    const checked = { epoch: committee.epoch, signed: await checkAnswer(json, query, committee) };
+    return { query, json, checked, block: provenBlock(checked.signed, committee) };
   }
 
-  /**
-   * Tries each gateway once, starting with `first` if it is given. Throws `UnreachableError` if
-   * none has a valid response. If the response is still `known`, only its signatures are fetched.
-   */
-  async ask(purpose: Purpose, query: Uint8Array, first?: Origin, known?: Verified, key?: Signer): Promise<Verified> {
-    const once = async (origin: Origin) => {
-      try {
-        // A response from a tab with an earlier client lacks its bytes.
-        const confirmed = known?.bytes === undefined ? null : await this.#confirm(origin, query, known);
-        if (confirmed !== null) {
-          return confirmed;
-        }
-        const signed = await this.sign(origin, purpose, query, key);
-        const json = await this.#replicas.post(origin, '/api/v1/answers', { question: toHex(signed) }, TIMEOUT_MS);
-        if (isGatewayFault(json)) {
-          throw new UnreachableError('the gateway misused the query');
-        }
-        return { query: signed, json };
-      } catch (error) {
+  /** Returns `known` with new signatures, or `null` if the whole response has to be fetched. */
+  async #confirm(origin: Origin, query: Uint8Array, known: Verified): Promise<Checked | null> {
+    const signed = await this.#sign(await this.#gateway(origin, GATEWAY_KEPT_FOR_WATCHES_MS), Purpose.Query, query);
+    const signatures = await fetchSignatures(origin, signed, TIMEOUT_MS);
+    const exchange = await this.#checked(signed, { answer: toHex(known.bytes), signatures });
+    // Signatures that do not fit are no sign of a lie, because the response may have changed.
+    return exchange.block === null ? null : exchange;
+  }
+
+  async #fetch(origin: Origin, purpose: Purpose, query: Uint8Array, key?: Signer): Promise<Checked> {
+    const signed = await this.sign(origin, purpose, query, key);
+    const json = await this.#replicas.post(origin, '/api/v1/answers', { question: toHex(signed) }, TIMEOUT_MS);
+    if (isGatewayFault(json)) {
+      throw new UnreachableError('the gateway misused the query');
+    }
+    return this.#checked(signed, json);
+  }
+
+  /** Tries each gateway once. Throws `UnreachableError` if none has a valid response. */
+  async #askGateways(exchange: (origin: Origin) => Promise<Exchange>, first?: Origin): Promise<Verified> {
+    const once = (origin: Origin) =>
+      exchange(origin).catch((error: unknown) => {
         this.forget(origin);
         this.#replicas.mark(origin, false);
         throw error;
-      }
-    };
+      });
     const send: SendQuery = (origin) =>
       once(origin).catch((error: unknown) =>
         error instanceof HttpError && error.code === 'wrong-presenter' ? once(origin) : Promise.reject(error),
@@ -174,9 +194,42 @@ export class Caller {
     return verified;
   }
 
+  /**
+   * Returns a response that is not older than any which the user had got before the call, or throws
+   * `UnreachableError`. The signed block numbers usually show that. If a signer has named a later
+   * block than the response proves, a quorum's statements decide (R10).
+   */
+  async ask(query: Uint8Array, { first, known, isLatest = false }: AskOptions = {}): Promise<Verified> {
+    const claim = this.#claim;
+    const needed = isLatest ? Infinity : claim.block;
+    const latest = new LatestBlock(this.#core);
+    const fetch = async (origin: Origin) =>
+      (known && (await this.#confirm(origin, query, known))) ?? this.#fetch(origin, Purpose.Query, query);
+    // `QueryClient` rejects a response without a proven block, and reports its gateway.
+    const isOutdated = ({ block }: Checked) => block !== null && block < Math.min(needed, latest.block);
+    const verified = await this.#askGateways(async (origin) => {
+      const usual = isLatest ? null : await fetch(origin);
+      if (usual !== null && !isOutdated(usual)) {
+        return usual;
+      }
+      await latest.ask(origin);
+      const exchange = await fetch(origin);
+      if (isOutdated(exchange)) {
+        throw new UnreachableError('the response is outdated');
+      }
+      return exchange;
+    }, first);
+    if (this.#claim === claim) {
+      this.#claim = { block: Math.min(claim.block, latest.block) };
+    }
+    this.delivered(verified);
+    return verified;
+  }
+
   /** Returns the key's next nonce, or `null` if the replicas cannot be reached. */
   async nextNonce(key?: Signer): Promise<number | null> {
-    const verified = await this.ask(Purpose.NextNonce, new Uint8Array(), undefined, undefined, key).catch(() => null);
+    const fetch = (origin: Origin) => this.#fetch(origin, Purpose.NextNonce, new Uint8Array(), key);
+    const verified = await this.#askGateways(fetch).catch(() => null);
     return verified !== null && 'done' in verified.answer ? Number(new Reader(verified.answer.done).u64()) : null;
   }
 
@@ -184,8 +237,17 @@ export class Caller {
   verified(signed: SignedAnswer): Verified | null {
     const block = provenBlock(signed, this.#core.committee);
     this.reached(block ?? 0);
-    return block === null
-      ? null
-      : { answer: readAnswer(signed.bytes), bytes: signed.bytes, id: toHex(signed.id), block, epoch: this.#core.committee.epoch };
+    if (block === null) {
+      return null;
+    }
+    const { bytes, id } = signed;
+    return {
+      answer: readAnswer(bytes),
+      bytes,
+      id: toHex(id),
+      block,
+      claimed: claimedBlock(signed),
+      epoch: this.#core.committee.epoch,
+    };
   }
 }

@@ -7,11 +7,9 @@ import { RejectedError } from '../client/query-client.ts';
 import { type Origin, Replicas, UnreachableError } from '../client/replicas.ts';
 import { CoreClient, type Status } from '../core-client.ts';
 import { bytesOf, concat, toHex } from '../encoding/bytes.ts';
-import { isPersistent } from '../storage/database.ts';
-import { keyFromSecret } from '../storage/keys.ts';
+import { keyFromSecret, type SigningKey } from '../storage/keys.ts';
 import type { Answer } from '../verify/format.ts';
 import type { ByteClient, ByteValues, CallOptions, ConnectBytesOptions, Pending, Settled } from './api.ts';
-import { Barrier } from './barrier.ts';
 import { MAX_SUBMITS } from './batches.ts';
 import { download, upload } from './blobs.ts';
 import { Caller, Purpose } from './caller.ts';
@@ -21,7 +19,7 @@ import { OutcomeUnknownError } from './errors.ts';
 import { Membership } from './membership.ts';
 import { ownGateways } from './own-gateway.ts';
 import { StatusTracker } from './status.ts';
-import { browserKey, sessionKey } from './user-key.ts';
+import { browserKey, sessionKey, storedSessionKey } from './user-key.ts';
 import { Watches } from './watches.ts';
 
 const QUERY_TIMEOUT_MS = 30_000;
@@ -64,17 +62,31 @@ function outputOf(answer: Answer | undefined): Uint8Array {
   return outcome.output;
 }
 
+/**
+ * Returns the sessions whose stored commands are sent, in that order. New commands go to the last
+ * one. The first of two only holds what earlier releases stored, under other options.
+ */
+async function sessionsOf(user: SigningKey, isShared: boolean): Promise<Session[]> {
+  const name = `session/${toHex(user.publicKey)}`;
+  const own: Session = { key: user, author: user, isShared };
+  if (isShared) {
+    // R13: the requests of different sessions always differ.
+    return [own, { key: await sessionKey(name), author: user }];
+  }
+  const key = await storedSessionKey(name);
+  return key === null ? [own] : [{ key, author: user }, own];
+}
+
 /** Like `connect`, for an application that encodes its own commands and queries. */
 export async function connectBytes(options: ConnectBytesOptions): Promise<ByteClient> {
-  const { cluster, gateways, userKey, secretKey, checkMs = CHECK_MS } = options;
-  const secret = userKey === undefined ? secretKey : userKey;
-  const deviceSession = userKey !== undefined || options.deviceSession;
+  const { cluster, gateways, userKey, checkMs = CHECK_MS } = options;
   if (!/^[0-9a-f]{64}$/.test(cluster)) {
     throw new TypeError('cluster must be the 64 hexadecimal digits from the line `cluster` in committee.toml');
-  } else if (userKey !== undefined && secretKey !== undefined) {
-    throw new TypeError('userKey replaces secretKey, so pass only userKey');
-  } else if (secret !== undefined && !(secret instanceof Uint8Array && secret.length === 32)) {
-    throw new TypeError(`${userKey === undefined ? 'secretKey' : 'userKey'} must be a Uint8Array of 32 random bytes`);
+  } else if ('secretKey' in options) {
+    // Ignoring the option would silently make the caller a new user.
+    throw new TypeError('there is no option secretKey. Pass the same key as userKey');
+  } else if (userKey !== undefined && !(userKey instanceof Uint8Array && userKey.length === 32)) {
+    throw new TypeError('userKey must be a Uint8Array of 32 random bytes');
   } else if (!(checkMs >= 2_000 && checkMs <= 3_600_000)) {
     throw new RangeError('checkMs must be between 2,000 and 3,600,000');
   }
@@ -82,16 +94,11 @@ export async function connectBytes(options: ConnectBytesOptions): Promise<ByteCl
   // One more request leaves room for a query.
   const replicas = new Replicas(origins, undefined, MAX_SUBMITS + 1);
   const membership = await Membership.open(replicas, cluster, gateways === undefined);
-  const key = secret === undefined ? await browserKey(membership) : keyFromSecret(secret);
-  const isShared = secret !== undefined;
-  // Without a durable outbox, a crash could lose the start of a batch. The key's next client would
-  // fill that gap, and the rest of the batch would then be executed.
-  const own: Session = { key, author: key, isShared, sendsSingly: isShared && !(await isPersistent()) };
-  // R13: the requests of different sessions always differ.
-  const device = deviceSession ? { key: await sessionKey(`session/${toHex(key.publicKey)}`), author: key } : null;
+  const key = userKey === undefined ? await browserKey(membership) : keyFromSecret(userKey);
+  const sessions = await sessionsOf(key, userKey !== undefined);
   const core = new CoreClient({ key, trust: membership.trust, onLie: () => void membership.refresh() });
-  const streamName = ['outvote.watches', cluster, toHex(key.publicKey), ...(gateways ?? [])].join(' ');
-  return new Connection(core, membership, own, device, streamName, checkMs).resume();
+  const streamName = ['outvote.watches/2', cluster, toHex(key.publicKey), ...(gateways ?? [])].join(' ');
+  return new Connection(core, membership, sessions, streamName, checkMs).resume();
 }
 
 class Connection implements ByteClient {
@@ -102,33 +109,24 @@ class Connection implements ByteClient {
   readonly #membership: Membership;
   readonly #caller: Caller;
   readonly #commands: Commands;
-  /** The last is `#commands`. Commands from before the use of `deviceSession` come first. */
+  /** The last is `#commands`. */
   readonly #sessions: Commands[];
-  readonly #barrier: Barrier;
   readonly #watches: Watches;
   /** The open calls and watches. `AbortSignal.any` would do, but older browsers lack it. */
   readonly #calls = new Set<AbortController>();
 
   #needsPersistence: boolean;
 
-  constructor(
-    core: CoreClient,
-    membership: Membership,
-    own: Session,
-    device: Session | null,
-    streamName: string,
-    checkMs: number,
-  ) {
+  constructor(core: CoreClient, membership: Membership, sessions: Session[], streamName: string, checkMs: number) {
     const { key, replicas, closed } = core;
     [this.publicKey, this.isKeyPersistent] = [toHex(key.publicKey), key.isKeyPersistent];
-    [this.#core, this.#membership, this.#needsPersistence] = [core, membership, !own.isShared];
+    [this.#core, this.#membership, this.#needsPersistence] = [core, membership, !sessions.some(({ isShared }) => isShared)];
     core.setOnline(membership.wasReached);
     this.#status = new StatusTracker(core, () => this.#caller.nextNonce(), checkMs);
     this.#caller = new Caller(core, this.#status);
     const services: Services = { core, replicas, membership, caller: this.#caller, status: this.#status, closed };
-    this.#commands = new Commands(services, device ?? own);
-    this.#sessions = device === null ? [this.#commands] : [new Commands(services, own), this.#commands];
-    this.#barrier = new Barrier(services);
+    this.#sessions = sessions.map((session) => new Commands(services, session));
+    this.#commands = this.#sessions.at(-1) as Commands;
     this.#watches = new Watches(services, streamName, checkMs);
   }
 
@@ -170,10 +168,6 @@ class Connection implements ByteClient {
     return () => removers.forEach((remove) => remove());
   }
 
-  query(query: Uint8Array, options?: CallOptions): Promise<Uint8Array> {
-    return this.queryStale(query, options);
-  }
-
   queryStale(query: Uint8Array, options?: CallOptions): Promise<Uint8Array> {
     return this.#query(query, options, false);
   }
@@ -188,12 +182,9 @@ class Connection implements ByteClient {
       const giveUp = () => call.abort(new UnreachableError('no gateway returned a verified response within 30 seconds'));
       const timer = options?.signal === undefined ? setTimeout(giveUp, QUERY_TIMEOUT_MS) : undefined;
       try {
-        if (isLatest) {
-          await abortable(this.#barrier.pass(), call.signal);
-        }
         for (let attempt = 0; ; attempt += 1) {
           const verified = await abortable(
-            this.#caller.ask(Purpose.Query, bytes).catch(() => null),
+            this.#caller.ask(bytes, { isLatest }).catch(() => null),
             call.signal,
           );
           if (verified !== null) {

@@ -32,8 +32,6 @@ export type Session = {
   author: Signer;
   /** Whether other devices may number requests under `key` too. */
   isShared?: boolean;
-  sendsSingly?: boolean;
-  sendsQueries?: boolean;
 };
 
 type Tracked = Command & {
@@ -69,7 +67,7 @@ export class Commands {
   #isStarted = false;
   #isNonceChecked: boolean;
 
-  constructor(services: Services, { key, author, isShared, sendsSingly, sendsQueries = false }: Session) {
+  constructor(services: Services, { key, author, isShared }: Session) {
     [this.#services, this.#key, this.#isNonceChecked] = [services, key, key.isNew];
     const { cluster } = services.membership;
     [this.#outbox, this.#results] = [new Outbox(this.#sessionIn(cluster)), new Results(this.#sessionIn(cluster))];
@@ -86,14 +84,13 @@ export class Commands {
         owns: (lane) => lane === cluster,
         isRetried: isDisplaced,
         ...batching({
-          batchSize: sendsSingly ? 1 : BATCH,
+          batchSize: BATCH,
           // Another device may have used the stored nonce for an equal command. Its receipt would
           // then pass for this command's. If the browser's data is an old copy, the last commands
           // of a batch could get unused nonces, and be executed before the first ones.
           currentNonce: async (count) => (isShared || (count > 1 && !this.#isNonceChecked) ? this.#currentNonce() : 0),
           // The author's signature makes a request's digest unguessable, as R16 requires.
           author,
-          sendsQueries,
         }),
       },
       isLost: async (request) => {
@@ -104,7 +101,7 @@ export class Commands {
       transport: (submission) => {
         const { waiting } = this.#sender;
         const isOldest = waiting.find(({ isOpen, signedPayload }) => isOpen && signedPayload !== null) === submission;
-        return batches.transportOf(submission, sendsSingly ? 1 : waiting.length, isOldest);
+        return batches.transportOf(submission, waiting.length, isOldest);
       },
       record: (outcome, submission) => this.#record(outcome, submission),
       onProgress: () => void this.#collect(),
@@ -130,20 +127,20 @@ export class Commands {
 
   /** Loads the commands that earlier visits left behind. Nothing is sent before `after`. */
   async resume(after?: Promise<void>): Promise<void> {
-    const { cluster, predecessors } = this.#services.membership;
+    const { cluster, replaced } = this.#services.membership;
     this.#after = after;
     if (this.#key.isNew) {
       await this.#outbox.advance(1);
     }
     // An earlier cluster may have executed its requests, so they must not be signed again.
-    for (const outbox of predecessors.map((earlier) => new Outbox(this.#sessionIn(earlier)))) {
+    for (const outbox of replaced.map((earlier) => new Outbox(this.#sessionIn(earlier)))) {
       for (const { nonce, payload } of await outbox.waiting()) {
         if (payload !== null) {
           this.#unreported.push({ id: (lastId += 1), payload, result: null, forget: () => outbox.drop(nonce) });
         }
       }
     }
-    await this.#outbox.mergeLanes(predecessors, cluster);
+    await this.#outbox.mergeLanes(replaced, cluster);
     const stored = await this.#stored();
     for (const { id, payload, result } of await this.#results.prune()) {
       if (!stored.has(id)) {

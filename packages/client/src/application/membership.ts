@@ -54,14 +54,14 @@ export class Membership {
   /** The current committee. A membership change updates this object in place. */
   readonly committee: Committee;
   /** The IDs of the clusters whose state this one continues, latest first. */
-  predecessors: string[] = [];
-  /** The IDs of all clusters to which this origin has connected before. */
-  visited: string[] = [];
+  #predecessors: string[] = [];
+  /** The clusters to which this origin has connected before. */
+  #saved: Described[] = [];
   /** False if the client started from a stored committee, because no gateway responded. */
   wasReached = false;
   readonly #anchor: string;
   readonly #findsGateways: boolean;
-  /** The handovers that prove `predecessors`. */
+  /** The handovers that prove `#predecessors`. */
   #handovers: Json = [];
   #refreshing: Promise<void> | null = null;
 
@@ -73,6 +73,22 @@ export class Membership {
   /** The cluster ID in hexadecimal. */
   get cluster(): string {
     return toHex(this.committee.cluster);
+  }
+
+  /** The IDs of all clusters to which this origin has connected before. */
+  get visited(): string[] {
+    return this.#saved.map(({ committee }) => toHex(committee.cluster));
+  }
+
+  /**
+   * The IDs of the clusters that this one replaces: its predecessors, and then any earlier attempt
+   * to continue one of them.
+   */
+  get replaced(): string[] {
+    const isAttempt = (earlier: string[]) =>
+      !earlier.includes(this.cluster) && earlier.some((id) => this.#predecessors.includes(id));
+    const attempts = this.#saved.filter((one) => isAttempt(predecessorsOf(one))).map(({ committee }) => toHex(committee.cluster));
+    return [...new Set([...this.#predecessors, ...attempts])].filter((id) => id !== this.cluster);
   }
 
   /** With `findsGateways`, the web addresses that the members announce are added to `replicas`. */
@@ -107,7 +123,7 @@ export class Membership {
       );
     }
     await membership.#remember(all);
-    membership.visited = saved.map(({ committee }) => toHex(committee.cluster));
+    membership.#saved = saved;
     if (shown.length === 0 && replicas.responsive.length > 0) {
       // The client starts offline from its stored committee, so no call would report the reason.
       console.warn(otherCluster(replicas, anchor));
@@ -139,8 +155,8 @@ export class Membership {
     // A gateway can leave out handovers but not invent them, so the longest chain is kept.
     for (const one of shown) {
       const predecessors = [...new Set(predecessorsOf(one))];
-      if (predecessors.length > this.predecessors.length) {
-        [this.predecessors, this.#handovers] = [predecessors, field(one.description, 'handovers') ?? []];
+      if (predecessors.length > this.#predecessors.length) {
+        [this.#predecessors, this.#handovers] = [predecessors, field(one.description, 'handovers') ?? []];
       }
     }
     const description = current.at(-1)?.description;

@@ -4,7 +4,7 @@ import { RejectedError } from '../client/query-client.ts';
 import { CodecError, UnsupportedTypeError } from '../codec-errors.ts';
 import { type App, decode, encode, type Values } from '../codec.ts';
 import { bytesOf, concat, utf8 } from '../encoding/bytes.ts';
-import type { ByteClient, ConnectedClient, ConnectOptions } from './api.ts';
+import type { ByteClient, Client, ConnectOptions } from './api.ts';
 import { connectBytes } from './client.ts';
 import { ApplicationError, TypesChangedError } from './errors.ts';
 
@@ -24,7 +24,7 @@ function decodeResult<V extends Values, P extends keyof Values>(app: App<V>, par
 }
 
 /** Connects to the cluster with this ID. No gateway has to be trusted for correct results. */
-export async function connect<V extends Values>(options: ConnectOptions<V>): Promise<ConnectedClient<V>> {
+export async function connect<V extends Values>(options: ConnectOptions<V>): Promise<Client<V>> {
   if (typeof options.app?.command === 'undefined') {
     throw new TypeError('app must be the export of the module that the command `generate typescript` writes');
   }
@@ -39,7 +39,7 @@ function attempt<T>(work: () => T): { output: T } | { error: Error } {
   }
 }
 
-export function withTypes<V extends Values>(app: App<V>, client: ByteClient): ConnectedClient<V> {
+export function withTypes<V extends Values>(app: App<V>, client: ByteClient): Client<V> {
   // A result's first byte says whether it is a command's output or a query's response.
   const resultOf = <P extends 'output' | 'response'>(part: P, bytes: Uint8Array): V[P] => {
     if (bytes[0] !== (part === 'output' ? 0 : 1)) {
@@ -62,8 +62,6 @@ export function withTypes<V extends Values>(app: App<V>, client: ByteClient): Co
   };
   const fail = (error: Error) => Promise.reject(errorOf(error));
   const queryOf = (query: V['query']) => concat(labelOf(app), encode(app, 'query', query));
-  const queryStale: ConnectedClient<V>['queryStale'] = async (query, options) =>
-    resultOf('response', await client.queryStale(queryOf(query), options).catch(fail));
   return {
     publicKey: client.publicKey,
     isKeyPersistent: client.isKeyPersistent,
@@ -80,8 +78,7 @@ export function withTypes<V extends Values>(app: App<V>, client: ByteClient): Co
           'error' in settled ? { error: errorOf(settled.error) } : attempt(() => resultOf('output', settled.output));
         listener({ id: settled.id, command: settled.command && commandOf(settled.command), ...outcome });
       }),
-    query: queryStale,
-    queryStale,
+    queryStale: async (query, options) => resultOf('response', await client.queryStale(queryOf(query), options).catch(fail)),
     queryLatest: async (query, options) => resultOf('response', await client.queryLatest(queryOf(query), options).catch(fail)),
     watch(query, onResponse, onError = console.error) {
       const show = (bytes: Uint8Array) => {

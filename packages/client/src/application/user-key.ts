@@ -1,6 +1,6 @@
 /** Finds the user's key, which stays the same when the application moves to a new cluster. */
 
-import { isPersistent } from '../storage/database.ts';
+import { isPersistent, transact } from '../storage/database.ts';
 import { carryKeys, createKey, keyFromSecret, type SigningKey, storedKey } from '../storage/keys.ts';
 import { KeyUnreadableError } from './errors.ts';
 import type { Membership } from './membership.ts';
@@ -18,7 +18,7 @@ function withLocalStorage<T>(use: (storage: Storage) => T): T | null {
   }
 }
 
-type Clusters = Pick<Membership, 'cluster' | 'predecessors' | 'visited'>;
+type Clusters = Pick<Membership, 'cluster' | 'replaced' | 'visited'>;
 
 /**
  * Returns the browser's key for a cluster, which may be that of an earlier cluster. Reusing a key
@@ -54,12 +54,12 @@ async function withOnlyKey(visited: string[]): Promise<string[]> {
   return new Set(keys.map((key) => (key === 'unreadable' ? key : key.person))).size === 1 ? visited : [];
 }
 
-async function findOrCreate({ cluster, predecessors, visited }: Clusters): Promise<SigningKey | 'unreadable'> {
+async function findOrCreate({ cluster, replaced, visited }: Clusters): Promise<SigningKey | 'unreadable'> {
   const own = await usualKey(cluster);
   if (own !== null) {
     return own;
   }
-  for (const from of [...predecessors, ...(await withOnlyKey(visited))]) {
+  for (const from of [...replaced, ...(await withOnlyKey(visited))]) {
     const key = await usualKey(from);
     if (key === 'unreadable') {
       return key;
@@ -80,4 +80,12 @@ export async function sessionKey(name: string): Promise<SigningKey> {
   const fresh = crypto.getRandomValues(new Uint8Array(32));
   const secret = await updateStored<Uint8Array>(name, (stored) => stored ?? fresh);
   return { ...keyFromSecret(secret), isNew: secret === fresh };
+}
+
+/** Returns the key that `sessionKey` has stored under this name, or `null`. */
+export async function storedSessionKey(name: string): Promise<SigningKey | null> {
+  const secret = await transact(['sessions'], 'readonly', (store, wait) =>
+    wait<Uint8Array | undefined>(store('sessions').get(name)),
+  );
+  return secret === undefined ? null : { ...keyFromSecret(secret), isNew: false };
 }

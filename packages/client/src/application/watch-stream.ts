@@ -116,13 +116,12 @@ export class WatchStream {
 
   /** Returns when the stream ends, or at its first line that an honest gateway would not send. */
   async #listen(origin: Origin, queries: string[], signal: AbortSignal): Promise<void> {
-    const { questions, confirms } = await this.#services.caller.signWatches(
+    const questions = await this.#services.caller.signWatches(
       origin,
       queries.map((query) => bytesOf(query)),
     );
     const known = queries.map((query) => this.#watches.get(query));
-    // A gateway of an earlier release refuses a request with the field `known`.
-    const digests = confirms ? known.map((verified) => verified?.id ?? null) : undefined;
+    const digests = known.map((verified) => verified?.id ?? null);
     const body = JSON.stringify({ questions: questions.map(toHex), known: digests });
     const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body, signal };
     const blocks = new Map<string, number>();

@@ -28,7 +28,7 @@ const MAX_DOWNLOADS = 2;
 const DOWNLOAD_ROUNDS = 3;
 
 /** A replica's unverified report about a blob. */
-export type BlobStatus = { hasManifest: boolean; acceptsPieces: boolean; missing: ReadonlySet<unknown>; approvals: Uint8Array[] };
+export type BlobStatus = { hasManifest: boolean; missing: ReadonlySet<unknown>; approvals: Uint8Array[] };
 
 /** Orders the replicas by their last failed transfer, so that a bad one stays last. */
 class TransferOrder extends Replicas {
@@ -92,17 +92,11 @@ export class BlobClient {
     try {
       const json = JSON.parse(new TextDecoder().decode(bytes)) as {
         has_manifest: unknown;
-        accepts_pieces: unknown;
         missing: unknown[];
         approvals: string[];
       };
       const approvals = json.approvals.flatMap((hex) => (typeof hex === 'string' ? (fromHex(hex) ?? []) : []));
-      return {
-        hasManifest: json.has_manifest === true,
-        acceptsPieces: json.accepts_pieces === true,
-        missing: new Set(json.missing),
-        approvals,
-      };
+      return { hasManifest: json.has_manifest === true, missing: new Set(json.missing), approvals };
     } catch {
       throw new UnreachableError('the server’s response is unreadable');
     }

@@ -79,18 +79,10 @@ async function sendMissing(client: BlobClient, origin: Origin, blob: ReservedBlo
   signal.throwIfAborted();
   signal.addEventListener('abort', stop);
   try {
-    await (status.acceptsPieces ? sendPaced : sendWhole)(transfer, missing);
+    await sendPaced(transfer, missing);
   } finally {
     signal.removeEventListener('abort', stop);
     stop();
-  }
-}
-
-/** Sends one chunk at a time, to a replica whose status does not offer pieces. */
-async function sendWhole(transfer: Transfer, numbers: readonly number[]): Promise<void> {
-  for (const number of numbers) {
-    await transfer.putChunk(number, await transfer.read(number));
-    transfer.onChunkSent();
   }
 }
 

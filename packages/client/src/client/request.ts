@@ -12,18 +12,12 @@ export type SignedRequest = { nonce: bigint; digest: Uint8Array; payload: Uint8A
 
 type Author = { key: Uint8Array; signature: Uint8Array };
 
-export function requestBody(
-  session: Uint8Array,
-  nonce: bigint,
-  payload: Uint8Array,
-  author: Author | null = null,
-  isQuery = false,
-): Uint8Array {
+export function requestBody(session: Uint8Array, nonce: bigint, payload: Uint8Array, author: Author | null = null): Uint8Array {
   const signed = (writer: Writer, { key, signature }: Author) => writer.fixed(key, 32).fixed(signature, 64);
   return new Writer()
     .fixed(session, 32)
     .u64(nonce)
-    .list([payload], (writer, bytes) => writer.option(author, signed).bool(isQuery).blob(bytes))
+    .list([payload], (writer, bytes) => writer.option(author, signed).bool(false).blob(bytes))
     .bytes();
 }
 
@@ -37,9 +31,8 @@ export function authorBytes(
   nonce: bigint,
   index: number,
   payload: Uint8Array,
-  isQuery = false,
 ): Uint8Array {
-  const place = new Writer().fixed(session, 32).u64(nonce).u32(index).bool(isQuery).bytes();
+  const place = new Writer().fixed(session, 32).u64(nonce).u32(index).bool(false).bytes();
   return signingBytes(domain, Kind.Operation, digest(place, digest(payload)));
 }
 
@@ -49,9 +42,8 @@ async function authorOf(
   session: Uint8Array,
   nonce: bigint,
   payload: Uint8Array,
-  isQuery: boolean,
 ): Promise<Author> {
-  return { key: author.publicKey, signature: await author.sign(authorBytes(domain, session, nonce, 0, payload, isQuery)) };
+  return { key: author.publicKey, signature: await author.sign(authorBytes(domain, session, nonce, 0, payload)) };
 }
 
 export async function signRequest(
@@ -61,16 +53,13 @@ export async function signRequest(
   payload: Uint8Array,
   /** The operation's author, if that is not the session's key. */
   author: Signer | null = null,
-  /** R14: whether the operation is an ordered query. */
-  isQuery = false,
 ): Promise<SignedRequest> {
   const session = signer.publicKey;
   const body = requestBody(
     session,
     nonce,
     payload,
-    author === null ? null : await authorOf(author, domain, session, nonce, payload, isQuery),
-    isQuery,
+    author === null ? null : await authorOf(author, domain, session, nonce, payload),
   );
   const identity = digest(body);
   const signature = await signer.sign(signingBytes(domain, Kind.Request, identity));

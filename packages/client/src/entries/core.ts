@@ -31,7 +31,7 @@ export {
 export { continueFrom } from '../committee/remembered-cluster.ts';
 export { type Described, Trust } from '../committee/trust.ts';
 export { batching } from '../sending/batching.ts';
-export { collectOutbox, rewriteOutbox } from '../sending/moving.ts';
+export { collectOutbox, orphanOutbox, rewriteOutbox } from '../sending/moving.ts';
 export type { QueuePolicy, SenderOptions } from '../sending/options.ts';
 export { UnsendableError } from '../sending/queue.ts';
 export { sendOnce } from '../sending/send-once.ts';

@@ -13,8 +13,6 @@ type BatchingOptions = {
   currentNonce?(count: number): Promise<number>;
   /** M10: the key that the application sees as the commands' author. */
   author: Signer;
-  /** R14: whether the payloads are ordered queries. */
-  sendsQueries?: boolean;
 };
 
 export type Batching = {
@@ -24,7 +22,7 @@ export type Batching = {
   signBatch(queued: QueuedMessage[], now: QueuedMessages, outbox: Outbox, post: Post<unknown>): Promise<boolean>;
 };
 
-export const batching = ({ batchSize, currentNonce, author, sendsQueries }: BatchingOptions): Batching => ({
+export const batching = ({ batchSize, currentNonce, author }: BatchingOptions): Batching => ({
   // An author's signature may be random, so the outbox must hold the finished requests.
   async signBatch(queued, now, outbox, post) {
     const letters = queued.slice(0, batchSize);
@@ -40,7 +38,7 @@ export const batching = ({ batchSize, currentNonce, author, sendsQueries }: Batc
     }
     const signing = letters.map(async (letter, at) => {
       const nonce = first + at;
-      return { ...(await post.sign(nonce, letter.payload, author, sendsQueries)), nonce, reservedAtMs, letter };
+      return { ...(await post.sign(nonce, letter.payload, author)), nonce, reservedAtMs, letter };
     });
     await outbox.storeSigned(await Promise.all(signing));
     return true;

@@ -2,7 +2,7 @@
 
 import { toHex } from '../encoding/bytes.ts';
 import { type Table, transact, type Wait } from '../storage/database.ts';
-import { type OutboxEntry, QUEUES, type QueuedMessage } from './outbox.ts';
+import { type OutboxEntry, QUEUES, type QueuedMessage, unsentLetter } from './outbox.ts';
 
 type Row<T> = { key: [string, number]; device: string; value: T };
 
@@ -34,7 +34,23 @@ export function collectOutbox(previousCluster: string, cluster: string): Promise
         const last = (await rowsOf<OutboxEntry>(cluster, outbox, wait)).findLast((row) => row.device === device);
         const nonce = Math.max(next, (last?.value.nonce ?? 0) + 1);
         outbox.put({ ...value, nonce, bytes: null, digest: null } satisfies OutboxEntry, [session, nonce]);
+      } else if (value.isOrphan === true) {
+        const unsent = unsentLetter(value);
+        outbox.put(unsent, [`${QUEUES}/${device}`, unsent.id]);
       }
+    }
+  });
+}
+
+/**
+ * Call this if the next cluster does not continue `cluster`, but one of its predecessors. The next
+ * cluster may have used the same nonces for other requests, so a used nonce no longer proves that a
+ * stored request was executed. The next sender reports such a request as unsent.
+ */
+export function orphanOutbox(cluster: string): Promise<void> {
+  return transact(['outbox'], 'readwrite', async (store, wait) => {
+    for (const { key, value } of await rowsOf<OutboxEntry>(cluster, store('outbox'), wait)) {
+      store('outbox').put({ ...value, isOrphan: true } satisfies OutboxEntry, key);
     }
   });
 }

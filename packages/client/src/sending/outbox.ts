@@ -14,6 +14,8 @@ const RESERVATION_MS = 30_000;
 /** Replicas hold requests only this far ahead of the next nonce. */
 const WINDOW = 64;
 const QUEUE_TIME = 'queue-time';
+/** The lane of the unsent requests that had bypassed the queue. */
+const UNSENT = '\0unsent';
 /** Takes the place of the cluster in the storage keys of queued commands. */
 export const QUEUES = 'letters';
 
@@ -45,6 +47,8 @@ export type OutboxEntry = {
   letter?: QueuedMessage | undefined;
   /** Set once a gateway has stored the request, or once a substitute may have been sent for it. */
   stage?: 'handed-over' | 'replaced' | undefined;
+  /** Set if the next cluster does not continue the request's own, so its nonce means nothing there. */
+  isOrphan?: boolean;
 };
 
 /** A letter that has a request. `payload` is the request's. */
@@ -68,6 +72,18 @@ export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: 
     }
   }
   return null;
+}
+
+/**
+ * Turns a request that no cluster will execute into a failed letter, so that its author learns of
+ * it. A request that bypassed the queue gets an ID from the time at which it was made.
+ */
+export function unsentLetter({ nonce, reservedAtMs, payload, letter }: OutboxEntry): QueuedMessage {
+  const refusal = 'the replicas were replaced before they confirmed it. Check whether it arrived, and otherwise send it again';
+  return {
+    ...(letter ?? { id: 1_000 * reservedAtMs + 1 + (nonce % WINDOW), room: UNSENT, payload: payload ?? new Uint8Array() }),
+    refusal,
+  };
 }
 
 /** Returns a lane's letters that may still return to the queue. */
@@ -262,12 +278,15 @@ export class Outbox {
    * previous cluster never executed. Because this is one transaction, each request gets exactly one
    * new nonce and is always in one of the two sessions, even if several tabs race. Any tab can sign
    * the requests later. Returns false if nonces ran out, in which case the remaining requests stay
-   * in `before`.
+   * in `before`. A request that neither moves nor was executed becomes a failed letter.
    */
   async takeOver(before: Outbox, stated: number, nowMs: number): Promise<boolean> {
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const known = await wait<number | undefined>(store('sessions').get(this.#session));
       const next = known ?? stated;
+      // The requests below this nonce are failures that the user has not dismissed.
+      const failedBelow =
+        known === undefined ? ((await wait<number | undefined>(store('sessions').get(before.#session))) ?? 0) : 0;
       if (known === undefined) {
         await wait(store('sessions').put(next, this.#session));
         // A tab that still uses the previous cluster may add more requests there, starting at this
@@ -276,7 +295,8 @@ export class Outbox {
       }
       const first = (await wait<number | undefined>(store('sessions').get(before.#session))) ?? next;
       const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
-      for (const { nonce: old, payload, letter } of await wait<OutboxEntry[]>(store('outbox').getAll(before.#range()))) {
+      for (const request of await wait<OutboxEntry[]>(store('outbox').getAll(before.#range()))) {
+        const { nonce: old, payload, letter, isOrphan } = request;
         if (payload === null) {
           continue; // The tab that created this entry may still sign it.
         }
@@ -291,6 +311,9 @@ export class Outbox {
           const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload };
           entries.push(entry);
           await wait(store('outbox').put(entry, [this.#session, nonce]));
+        } else if (isOrphan === true || old < failedBelow) {
+          const unsent = unsentLetter(request);
+          store('outbox').put(unsent, [this.#queueKey, unsent.id]);
         }
         await wait(store('outbox').delete([before.#session, old]));
       }

@@ -33,7 +33,7 @@ export type Post<S> = {
   adopt(letter: QueuedMessage): Delivery<S>;
   takeUp(from: number, below: number): Promise<void>;
   finish(sending: Delivery<S>, state: SubmissionState): void;
-  sign(nonce: number, payload: Uint8Array, author?: Signer, isQuery?: boolean): Promise<SignedRequest>;
+  sign(nonce: number, payload: Uint8Array, author?: Signer): Promise<SignedRequest>;
 };
 
 export class SendQueue<S extends Submission> {

@@ -296,8 +296,8 @@ export class Sender<S extends Submission> {
     }
   }
 
-  #signed(nonce: number, payload: Uint8Array, author: Signer | null = null, isQuery = false): Promise<SignedRequest> {
-    return signRequest(this.#key, this.#client.committee.clientDomain, BigInt(nonce), payload, author, isQuery);
+  #signed(nonce: number, payload: Uint8Array, author: Signer | null = null): Promise<SignedRequest> {
+    return signRequest(this.#key, this.#client.committee.clientDomain, BigInt(nonce), payload, author);
   }
 
   async #submitNow(sending: Delivery<S>): Promise<void> {

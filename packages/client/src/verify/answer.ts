@@ -58,6 +58,14 @@ export function provenBlock({ signers }: SignedAnswer, { weak }: Committee): num
 }
 
 /**
+ * Returns the highest block that a signer names. A liar can understate its block, so the response
+ * may be as recent as this, although only `provenBlock` is certain.
+ */
+export function claimedBlock({ signers }: SignedAnswer): number {
+  return Math.max(0, ...signers.map(({ sequence }) => sequence));
+}
+
+/**
  * Returns the members that signed `other` for a block at which `f + 1` members signed the different
  * response `proven`. Rejections are never evidence, because an older version honestly rejects
  * queries that a newer one supports.

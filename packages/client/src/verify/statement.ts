@@ -21,6 +21,8 @@ export type Statement = {
   /** The signing time according to the replica's own clock. */
   timeUs: number;
   executed: number;
+  /** R9: the latest block that the replica has committed or voted to commit. */
+  locked: number;
   committed: number;
   view: number;
   mayVote: boolean;
@@ -42,12 +44,13 @@ const members = (reader: Reader) => reader.list(MAX_MEMBERS, () => reader.u16())
 
 function read(reader: Reader): Statement {
   const head = { replica: reader.u16(), challenge: toHex(reader.fixed(16)), timeUs: number(reader), executed: number(reader) };
-  reader.u64(); // Skip the number of the replica's locked block.
+  const locked = number(reader);
   const [committed, view] = [number(reader), number(reader)];
   const voting = { mayVote: reader.bool(), isSittingOut: reader.bool(), isRepairing: reader.bool() };
   reader.bool(); // Skip the flag that reports a stalled disk.
   return {
     ...head,
+    locked,
     committed,
     view,
     ...voting,

@@ -12,7 +12,7 @@
   function accept(): void {
     const [from, to] = [toHex(change.pinned.cluster), toHex(change.shown.cluster)];
     carryToSuccessor(from, to)
-      .then(() => preparePending(from, to))
+      .then(() => preparePending(from, to, succession.isSecondAttempt))
       .then(onaccept, () => (hasFailed = true));
   }
 </script>

@@ -3,7 +3,7 @@
  * ones. This mirrors `apps/chat/client/src/session/pending_after_move.rs`.
  */
 
-import { ownKey, rewriteOutbox } from 'outvote-client/core';
+import { orphanOutbox, ownKey, rewriteOutbox } from 'outvote-client/core';
 import { toHex } from 'outvote-client/encoding';
 import { UploadStore } from '../lib/blobs/upload-store.ts';
 import { decodeContent, encodeContent, NOTEBOOK } from '../lib/chat/content.ts';
@@ -31,7 +31,10 @@ export function withoutReference(operation: Uint8Array): Uint8Array | null {
 }
 
 /** Removes all references to messages from the outbox, the uploads and the drafts. */
-export async function preparePending(from: string, to: string): Promise<void> {
+export async function preparePending(from: string, to: string, isSecondAttempt: boolean): Promise<void> {
+  if (isSecondAttempt) {
+    await orphanOutbox(from);
+  }
   await rewriteOutbox((await ownKey(from, false)).publicKey, from, to, withoutReference);
   await UploadStore.detachReplies();
   detachDrafts(to, localStorage);

@@ -25,8 +25,8 @@ const SONG = recording();
 type Transfer = { method: string; url: string; chunk: number; headers: Record<string, string> };
 
 /**
- * Runs in each page. It records the blob requests, and stalls the upload of a chosen chunk. While a
- * chunk is chosen, the replicas offer no pieces, so exactly the chunks before it arrive.
+ * Runs in each page. It records the blob requests, and stalls the upload from a chosen chunk on.
+ * Meanwhile pieces are refused, so that chunks go whole, and exactly the earlier ones arrive.
  */
 function watchTransfers(): void {
   const [transfers, original] = [[] as Transfer[], globalThis.fetch];
@@ -38,11 +38,10 @@ function watchTransfers(): void {
     const [part, stalled] = [url.split('/').at(-1), Number.parseInt(localStorage.getItem('stalled chunk') ?? '')];
     const chunk = Number(part === 'pieces' ? (body as Uint8Array)[0] : part);
     transfers.push({ method, url, chunk, headers: headers as Record<string, string> });
-    if (part === 'status' && stalled >= 0) {
-      const response = await original(url, init);
-      return Response.json({ ...(await response.json()), accepts_pieces: undefined }, response);
+    if (part === 'pieces' && stalled >= 0) {
+      return Response.json({}, { status: 409 });
     }
-    return method === 'PUT' && chunk === stalled
+    return method === 'PUT' && chunk >= stalled
       ? new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)))
       : original(url, init);
   };
@@ -170,7 +169,7 @@ async function deleteAndRetry(page: Page, { cluster }: HttpsChat): Promise<void>
   await expect.poll(statuses).toEqual([404, 404, 404, 404]);
   await stall(page, 0);
   await waiting(page).getByRole('button', { name: 'Try again' }).click();
-  await expect.poll(() => chunksOf(page, 'PUT')).toEqual([0]);
+  await expect.poll(() => chunksOf(page, 'PUT')).toContain(0);
   await waiting(page).getByRole('button', { name: 'Cancel' }).click();
   await expect(waiting(page)).toHaveCount(0);
   expect(await storedChunks(page)).toBe(0);

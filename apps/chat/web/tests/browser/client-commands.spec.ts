@@ -28,65 +28,17 @@ async function join(name: string, ...options: Parameters<ApplicationCluster['con
 /** Passes this process's requests for one route through `handle`. */
 function intercept(route: string, handle: (send: () => Promise<Response>) => Promise<Response>) {
   const real = fetch;
-  const fake: typeof fetch = (url, init) => (String(url).endsWith(route) ? handle(() => real(url, init)) : real(url, init));
+  const fake: typeof fetch = (url, init) =>
+    new URL(String(url)).pathname.endsWith(route) ? handle(() => real(url, init)) : real(url, init);
   return mock.method(globalThis, 'fetch', fake).mock;
 }
 
-test('two devices with one key store equal commands in turns, and different ones at the same time', async () => {
-  const secretKey = randomBytes(32);
-  const [laptop, phone] = [
-    await join('ada', { secretKey }, 'laptop'),
-    await join('ada', { secretKey, gateways: [cluster.url(1)] }, 'phone'),
-  ];
-  for (const device of [laptop, phone, laptop]) {
-    await write(device, 'ada', ['ok']);
-  }
-  await phone.queryLatest('ada');
-  await write(laptop, 'ada', ['ok']);
-  await Promise.all([laptop, phone].map((device, at) => write(device, 'ada', numbered(`device ${at}`, 3))));
-  expect(textsIn(await phone.query('ada'))).toHaveLength(10);
-
-  // E5: the laptop falls further behind than the replicas remember.
-  await write(phone, 'ada', numbered('phone', 70));
-  await write(laptop, 'ada', numbered('laptop', 3));
-  expect(textsIn(await laptop.query('ada'))).toEqual([...numbered('phone', 70), ...numbered('laptop', 3)].slice(-50));
-});
-
-test('without a durable outbox, each command is sent only after the previous one has settled', async () => {
-  const [client, texts] = [await join('ben'), numbered('note', 5)];
-  const settled: number[] = [];
-  client.onSettled(({ id }) => settled.push(id));
-  const sentAfter = new Set<number>();
-  intercept('/submit', (send) => (sentAfter.add(settled.length), send()));
-  const written = write(client, 'ben', texts);
-  const pending = client.pending();
-  expect(pending.map(({ command }) => command)).toEqual(texts.map((text) => note('ben', text)));
-  await written;
-  expect([...sentAfter]).toEqual([0, 1, 2, 3, 4]);
-  expect(textsIn(await client.query('ben'))).toEqual(texts);
-  expect([settled, client.pending()]).toEqual([pending.map(({ id }) => id), []]);
-});
-
-test('a secret key is also the session key, unless the device has a session of its own', async () => {
-  for (const [name, options] of [
-    ['max', {}],
-    ['ned', { deviceSession: true }],
-    ['ola', { userKey: randomBytes(32), deviceSession: false }],
-  ] as const) {
-    const { mock: fetched } = mock.method(globalThis, 'fetch');
-    const { publicKey } = await join(name, options);
-    const bodies = fetched.calls.map((call) => String(call.arguments[1]?.body));
-    expect(bodies.some((body) => body.startsWith(`{"request":"${publicKey}`))).toBe(name === 'max');
-    fetched.restore();
-  }
-});
-
 // R13
-test('devices with their own sessions store equal commands, in turns and at the same moment', async () => {
-  const secretKey = randomBytes(32);
+test('devices with one userKey store equal commands, in turns and at the same moment', async () => {
+  const userKey = randomBytes(32);
   const [laptop, phone] = [
-    await join('kim', { deviceSession: true, secretKey }, 'laptop'),
-    await join('kim', { deviceSession: true, secretKey, gateways: [cluster.url(1)] }, 'phone'),
+    await join('kim', { userKey }, 'laptop'),
+    await join('kim', { userKey, gateways: [cluster.url(1)] }, 'phone'),
   ];
   // Both devices sign before either request arrives.
   const held: (() => void)[] = [];
@@ -100,24 +52,6 @@ test('devices with their own sessions store equal commands, in turns and at the 
     await write(device, 'kim', ['ok']);
   }
   expect(textsIn(await phone.queryLatest('kim'))).toEqual(Array(5).fill('ok'));
-});
-
-// R13
-test('devices with one userKey are the user of that secretKey, and store equal commands at the same moment', async () => {
-  const userKey = randomBytes(32);
-  const earlier = await join('kit', { secretKey: userKey }, 'kit-earlier');
-  const devices = await Promise.all(['kit-laptop', 'kit-phone'].map((device) => cluster.connect({ userKey }, device)));
-  clients.push(...devices);
-  expect(devices.map(({ publicKey }) => publicKey)).toEqual([earlier.publicKey, earlier.publicKey]);
-  // Both devices sign before either request arrives.
-  const held: (() => void)[] = [];
-  const holding = intercept('/submit', (send) => new Promise<void>((release) => held.push(release)).then(send));
-  const written = Promise.all(devices.map((device) => write(device, 'kit', ['ok'])));
-  await expect.poll(() => held.length).toBeGreaterThan(1);
-  holding.restore();
-  held.forEach((release) => release());
-  await written;
-  expect(textsIn(await earlier.queryLatest('kit'))).toEqual(['ok', 'ok']);
 });
 
 test('the guide’s recipe makes a second browser the same user', async ({ page, browser }) => {
@@ -134,15 +68,15 @@ test('the guide’s recipe makes a second browser the same user', async ({ page,
   await signIn(phone, await page.evaluate(() => localStorage['account']));
   await expect(signIn(phone, '0'.repeat(64))).rejects.toThrow('already has another account');
   await (await signIn(phone)).evaluate((client, command) => client.execute(command), note('hal', 'from the phone'));
-  expect(textsIn(await (await signIn(page)).evaluate((client) => client.query('hal')))).toEqual(['from the phone']);
+  expect(textsIn(await (await signIn(page)).evaluate((client) => client.queryStale('hal')))).toEqual(['from the phone']);
   await phone.close();
 });
 
 // E3
-test('without a route for batches, commands keep their order if they arrive in reverse and lose a receipt', async ({ page }) => {
+test('if batches are refused, commands keep their order if they arrive in reverse and lose a receipt', async ({ page }) => {
   const [tab, texts, held] = [await connectIn(page, cluster), numbered('note', 30), [] as (() => void)[]];
   await tab.execute({ Join: 'bea' });
-  await page.route('**/submit-batch', (route) => route.fulfill({ status: 405 }));
+  await page.route('**/submit-batch', (route) => route.fulfill({ status: 429 }));
   await page.route('**/submit', async (route) => {
     const isLost = held.length === 1;
     if (held.length < 4) {
@@ -161,7 +95,7 @@ test('without a route for batches, commands keep their order if they arrive in r
 });
 
 test('thirty waiting commands share one HTTP request, and settle in order', async () => {
-  const [client, texts] = [await join('lee', { deviceSession: true }), numbered('note', 30)];
+  const [client, texts] = [await join('lee'), numbered('note', 30)];
   const settled: number[] = [];
   client.onSettled(({ id }) => settled.push(id));
   const batches: { results: { outcome?: string }[] }[] = [];
@@ -175,12 +109,12 @@ test('thirty waiting commands share one HTTP request, and settle in order', asyn
   expect(pending.map(({ command }) => command)).toEqual(texts.map((text) => note('lee', text)));
   await written;
   expect(batches[0]?.results).toEqual(Array(30).fill(expect.objectContaining({ outcome: expect.any(String) })));
-  expect(textsIn(await client.query('lee'))).toEqual(texts);
+  expect(textsIn(await client.queryStale('lee'))).toEqual(texts);
   expect([settled, client.pending()]).toEqual([pending.map(({ id }) => id), []]);
 });
 
 test('a batch reports a bad signature beside the other results, and swapped receipts do not count', async () => {
-  const [client, real] = [await join('jo', { deviceSession: true }), fetch];
+  const [client, real] = [await join('jo'), fetch];
   const errors: unknown[] = [];
   const gateway: typeof fetch = async (url, init) => {
     if (!String(url).endsWith('/submit-batch')) {
@@ -199,8 +133,8 @@ test('a batch reports a bad signature beside the other results, and swapped rece
 });
 
 test('a command that a crash has lost keeps the rest of its batch from ever being executed', async () => {
-  const secretKey = randomBytes(32);
-  const crashing = await join('ida', { deviceSession: true, secretKey }, 'crashing');
+  const userKey = randomBytes(32);
+  const crashing = await join('ida', { userKey }, 'crashing');
   const [real, lost] = [fetch, Buffer.from('lost').toString('hex')];
   const committed = async () =>
     ((await (await real(`${cluster.url(0)}/status`)).json()) as { replicas: [{ committed: number }] }).replicas[0].committed;
@@ -210,21 +144,21 @@ test('a command that a crash has lost keeps the rest of its batch from ever bein
   void write(crashing, 'ida', ['lost', 'later']).catch(() => undefined);
   await expect.poll(committed).toBeGreaterThan(before);
   crashing.close();
-  const restarted = await join('ida', { deviceSession: true, secretKey }, 'restarted');
+  const restarted = await join('ida', { userKey }, 'restarted');
   await write(restarted, 'ida', ['new']);
-  expect(textsIn(await restarted.query('ida'))).toEqual(['new']);
+  expect(textsIn(await restarted.queryStale('ida'))).toEqual(['new']);
 });
 
 // R10
-test('queryLatest sees another user’s command, and needs a new receipt as proof', async () => {
+test('queryLatest sees another user’s command, and needs new status statements as proof', async () => {
   const [reader, writer] = [await join('cy'), await join('dee')];
   await write(writer, 'cy', ['hello']);
   const responses = await Promise.all([reader.queryLatest('dee'), reader.queryLatest('cy')]);
   expect(responses.map(textsIn)).toEqual([['hello'], []]);
 
   const call = new AbortController();
-  const dropping = intercept('/submit', async () => (call.abort(new Error('no receipt')), Response.error()));
-  await expect(reader.queryLatest('dee', call)).rejects.toThrow('no receipt');
+  const dropping = intercept('/statements', async () => (call.abort(new Error('no statements')), Response.error()));
+  await expect(reader.queryLatest('dee', call)).rejects.toThrow('no statements');
   expect(reader.pending()).toEqual([]);
   dropping.restore();
   await write(reader, 'dee', ['hi']);
@@ -248,7 +182,7 @@ test('the client on bytes passes commands, results and rejections unchanged', as
   const types = await cluster.load<{ app: Package.App; cluster: string }>('types.js');
   const client = await connectBytes({ cluster: types.cluster, gateways: [cluster.url(0)] });
   clients.push(client);
-  await expect(client.query(encode(types.app, 'query', 'fay'))).rejects.toMatchObject({ code: 'application-error' });
+  await expect(client.queryStale(encode(types.app, 'query', 'fay'))).rejects.toMatchObject({ code: 'application-error' });
   expect(await client.execute(encode(types.app, 'command', { Join: 'fay' }))).toEqual(Uint8Array.of(0));
   await expect(client.execute('text' as never)).rejects.toThrow('must be a Uint8Array');
 });
@@ -331,23 +265,6 @@ test('a reopened stream leaves out the known response, and still delivers the ne
   await write(client, 'reopened', ['two']);
   await expect.poll(() => shown).toEqual([[], ['one'], ['one', 'two']]);
   expect(streams.at(-1)?.text).toMatch(/"answer":"".*"answer":"\w/s);
-});
-
-test('a watch sends a gateway of an earlier release only the requests that it knows', async () => {
-  const real = fetch;
-  const requests: string[] = [];
-  const gateway: typeof fetch = async (url, init) => {
-    requests.push(`${String(url)} ${String(init?.body)}`);
-    const response = await real(url, init);
-    return String(url).endsWith('/gateway')
-      ? Response.json({ ...((await response.json()) as object), confirms: undefined })
-      : response;
-  };
-  mock.method(globalThis, 'fetch', gateway);
-  await watchNotes('earlier');
-  const sent = requests.length;
-  await expect.poll(() => requests.slice(sent).join()).toContain('/answers');
-  expect(requests.join()).not.toMatch(/confirm|known/);
 });
 
 test('the routes for confirmations refuse malformed and unsigned requests', async () => {

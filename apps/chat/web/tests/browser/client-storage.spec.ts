@@ -147,6 +147,19 @@ test('a user keeps the key and the unsent commands in a new cluster', async ({ p
   await misled.route('**/cluster', async (route) => route.fulfill({ json: { ...(await describe()), handovers: [] } }));
   expect((await connectIn(misled, cluster)).key, 'the gateway hides the handover').toBe(key);
   await misled.close();
+
+  // The new cluster is given up, and another one starts from the same snapshot.
+  await page.route('**/submit*', (route) => route.abort());
+  await Promise.all([page.waitForRequest('**/submit*'), after.start(sent)]);
+  await after.start(unsent);
+  await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2);
+  await cluster.moveToNewCluster(true);
+  const last = await connectIn(page, cluster);
+  await page.unrouteAll();
+  expect(await last.settled(2)).toEqual([
+    [sent, 'OutcomeUnknownError'],
+    [unsent, 'done'],
+  ]);
 });
 
 test('a user keeps the key when the page pins a later committee, even offline', async ({ page }) => {

@@ -15,7 +15,7 @@ import { ALONE, ApplicationCluster, CLIENT, MODULES, run } from '../support/appl
 import { type DistantGateway, distantGateway } from '../support/distant-gateway.ts';
 import { faultyGateways } from '../support/faulty-gateway.ts';
 
-type Scene = (server: string, user: string, secretKey: Uint8Array) => Promise<void>;
+type Scene = (server: string, user: string, userKey: Uint8Array) => Promise<void>;
 
 let cluster: ApplicationCluster;
 test.beforeAll(async () => void (cluster = await ApplicationCluster.start('my-chat')));
@@ -47,10 +47,10 @@ test('in Node, the client outlasts a gateway that lies, stalls and dies', async 
   const server = createServer(faultyGateways(cluster));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   try {
-    const [url, secretKey] = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`, randomBytes(32)];
+    const [url, userKey] = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`, randomBytes(32)];
     const scenes = await cluster.load<{ beforeReload: Scene; afterReload: Scene }>('scenes.js');
-    await scenes.beforeReload(url, 'node', secretKey);
-    await scenes.afterReload(url, 'node', secretKey);
+    await scenes.beforeReload(url, 'node', userKey);
+    await scenes.afterReload(url, 'node', userKey);
   } finally {
     server.close().closeAllConnections();
   }
@@ -98,7 +98,7 @@ async function keepSecret(own: DistantGateway, strangers: DistantGateway, [cyNam
       expect(eve.execute(expire)).rejects.toMatchObject({ error: 'NotAllowed' }),
       expect.poll(() => watched.length).toBe(1),
     ]);
-    expect(await Promise.all([cy.query(cyName), eve.query(cyName)])).toEqual([[{ sender: cyName, text: secret }], []]);
+    expect(await Promise.all([cy.queryStale(cyName), eve.queryStale(cyName)])).toEqual([[{ sender: cyName, text: secret }], []]);
 
     const question = [...own.traffic.sent.matchAll(/"question":"(\w+)"/g)].at(-1)?.[1] ?? '';
     await Promise.all([
@@ -147,7 +147,7 @@ test('the routes and the client refuse bad input, and say why', async () => {
   const client = await cluster.connect();
   await expect(client.execute({ Send: { to: 5, text: '', seconds: 1 } })).rejects.toThrow('command.Send.to');
   await expect(client.execute({ Join: 'x'.repeat(70_000) })).rejects.toThrow('at most 69632 bytes');
-  await expect(client.query('ada')).rejects.toMatchObject({ error: 'NotJoined' });
+  await expect(client.queryStale('ada')).rejects.toMatchObject({ error: 'NotJoined' });
 });
 
 test('static files are served, but nothing hidden, huge or outside their directory', async () => {
@@ -179,9 +179,9 @@ test('the packed archive works outside the checkout, with types and a key from a
     const chat = await connect({ app, cluster, gateways: ['${cluster.url(3)}'], userKey: readFileSync('user.key') });
     await chat.execute({ Join: 'dee' }).catch(() => undefined);
     await chat.execute({ Send: { to: 'dee', text: 'again', seconds: 3600 } });
-    console.log((await chat.query('dee')).map(({ text }) => text).join());
+    console.log((await chat.queryStale('dee')).map(({ text }) => text).join());
     // @ts-expect-error: the query is a string.
-    export const wrong = () => chat.query(5);`;
+    export const wrong = () => chat.queryStale(5);`;
   await writeFile(`${project}/main.ts`, program);
   const types = ['--types', 'node', '--typeRoots', resolve(MODULES, '@types'), '--lib', 'es2023', '--skipLibCheck'];
   await run(resolve(MODULES, '.bin/tsc'), ['--strict', '--module', 'nodenext', ...types, 'main.ts'], project);
@@ -215,7 +215,7 @@ test('files stay private, and the client follows a membership change', async () 
     expect(await statusOf(files.url(0), '/api/v1/gateway', { origin: 'https://files.example.org' })).toBe(200);
     expect(await statusOf(files.url(0), '/api/v1/gateway', { origin: 'https://other.example.org' })).toBe(403);
     await files.addMember();
-    expect(await stranger.query(null)).toBeNull();
+    expect(await stranger.queryStale(null)).toBeNull();
     await store(randomBytes(1_000));
   } finally {
     [owner, stranger].forEach((client) => client.close());

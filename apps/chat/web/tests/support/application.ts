@@ -114,11 +114,11 @@ export class ApplicationCluster {
   }
 
   /** Connects from Node, by default as a new user. Each `device` has its own storage. */
-  async connect(options: Partial<Package.ConnectOptions<Package.Values>> = {}, device = ''): Promise<Package.ConnectedClient> {
+  async connect(options: Partial<Package.ConnectOptions<Package.Values>> = {}, device = ''): Promise<Package.Client> {
     const { connect } = await this.load<typeof Package>(`outvote-client.js?${device}`);
     const { app, cluster } = await this.load<{ app: Package.App; cluster: string }>('types.js');
-    const key = options.userKey === undefined ? { secretKey: crypto.getRandomValues(new Uint8Array(32)) } : {};
-    return connect({ app, cluster, gateways: [this.url(0)], ...key, ...options });
+    const userKey = crypto.getRandomValues(new Uint8Array(32));
+    return connect({ app, cluster, gateways: [this.url(0)], userKey, ...options });
   }
 
   startReplica(home: string): void {
@@ -130,10 +130,15 @@ export class ApplicationCluster {
     this.#replicas.set(basename(home), child);
   }
 
-  /** Replaces a cluster of one with a new cluster from its snapshot, at the same address. */
-  async moveToNewCluster(): Promise<void> {
+  /**
+   * Replaces a cluster of one with a new cluster from its snapshot, at the same address. A second
+   * attempt starts from the snapshot of the previous move.
+   */
+  async moveToNewCluster(isSecondAttempt = false): Promise<void> {
     await this.kill('replica-0', 'SIGTERM');
-    await this.run('snapshot', 'save', '--home', 'net', '-o', 'moved.snapshot');
+    if (!isSecondAttempt) {
+      await this.run('snapshot', 'save', '--home', 'net', '-o', 'moved.snapshot');
+    }
     await rm(this.path('net'), { recursive: true });
     await this.run('testnet', '-o', 'net', `--starting-port=${this.#port}`, ...ALONE, '--from', 'moved.snapshot');
     await this.run('generate', 'typescript', '-o', 'web/types.js', '--committee', 'net/committee.toml');

@@ -25,7 +25,7 @@ export async function connectIn(
     execute: (command: unknown) => client.evaluate((client, command) => client.execute(command), command),
     /** Executes a command without waiting for its result. */
     start: (command: unknown) => client.evaluate((client, command) => void client.execute(command).catch(() => null), command),
-    texts: async (other: string) => textsIn(await client.evaluate((client, other) => client.query(other), other)),
+    texts: async (other: string) => textsIn(await client.evaluate((client, other) => client.queryStale(other), other)),
     /** Waits for this many results, and returns each command with "done" or its error. */
     settled: (count: number) =>
       client.evaluate(

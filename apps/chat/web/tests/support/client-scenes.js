@@ -22,12 +22,12 @@ async function until(condition) {
   }
 }
 
-/** `user` writes notes to itself. Without `secretKey`, the client uses its own stored key. */
-function world(server, user, secretKey) {
+/** `user` writes notes to itself. Without `userKey`, the client uses its own stored key. */
+function world(server, user, userKey) {
   const control = async (path) => Number(await (await fetch(`${server}/${user}/${path}`)).text());
   return {
     open: (...names) =>
-      connect({ app, cluster, secretKey, checkMs: 2_000, gateways: names.map((name) => `${server}/${user}/${name}`) }),
+      connect({ app, cluster, userKey, checkMs: 2_000, gateways: names.map((name) => `${server}/${user}/${name}`) }),
     send: (client, text, options) => client.execute({ Send: { to: user, text: `true ${text}`, seconds: 3600 } }, options),
     fail: (name) => control(`fault/${name}`),
     struck: () => until(() => control('count')),
@@ -54,7 +54,7 @@ async function survive({ open, send, fail, struck }, user, fault) {
   );
   await until(() => shown.length > 0);
   await send(writer, fault);
-  check(genuine(await reader.query(user)) === before + 1, `a query missed the message while the gateway ${fault}`);
+  check(genuine(await reader.queryStale(user)) === before + 1, `a query missed the message while the gateway ${fault}`);
   await until(() => shown.length > 1);
   check(shown.map(genuine).join() === [before, before + 1].join(), `the watch showed ${JSON.stringify(shown)}`);
   await struck();
@@ -71,8 +71,8 @@ async function abandon({ open, send, fail, struck }, fault, text) {
   check((await outcome) instanceof OutcomeUnknownError, `an abandoned command ended with ${await outcome}`);
 }
 
-export async function beforeReload(server, user, secretKey) {
-  const scene = world(server, user, secretKey);
+export async function beforeReload(server, user, userKey) {
+  const scene = world(server, user, userKey);
   const [one, other] = await Promise.all([scene.open('good'), scene.open('good')]);
   check(one.publicKey === other.publicKey, 'two tabs got different keys');
   await one.execute({ Join: user });
@@ -86,8 +86,8 @@ export async function beforeReload(server, user, secretKey) {
   await abandon(scene, 'dies', 'unconfirmed');
 }
 
-export async function afterReload(server, user, secretKey) {
-  const scene = world(server, user, secretKey);
+export async function afterReload(server, user, userKey) {
+  const scene = world(server, user, userKey);
   const client = await scene.open('good');
   await scene.send(client, 'reloaded');
   client.close();
@@ -95,7 +95,7 @@ export async function afterReload(server, user, secretKey) {
   await abandon(scene, 'drops', 'unsent');
   const next = await scene.open('good');
   await scene.send(next, 'end');
-  check(genuine(await next.query(user)) === TEXTS.length, 'a command was lost');
+  check(genuine(await next.queryStale(user)) === TEXTS.length, 'a command was lost');
   next.close();
 }
 

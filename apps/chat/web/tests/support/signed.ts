@@ -57,6 +57,7 @@ export function statementOf(replica: number, change: Partial<Statement> = {}): S
     challenge: '00'.repeat(16),
     timeUs: Date.now() * 1_000,
     executed: 0,
+    locked: 0,
     committed: 0,
     view: 5,
     mayVote: true,
@@ -76,7 +77,7 @@ export function statementOf(replica: number, change: Partial<Statement> = {}): S
 export function signStatement(cluster: TestCluster, said: Statement, signer = said.replica) {
   const writer = new Writer().u16(said.replica).fixed(fromHex(said.challenge) ?? new Uint8Array(), 16);
   const number = (to: Writer, value: number) => to.u64(BigInt.asUintN(64, BigInt(value)));
-  [said.timeUs, said.executed, said.committed, said.committed, said.view].forEach((value) => number(writer, value));
+  [said.timeUs, said.executed, said.locked, said.committed, said.view].forEach((value) => number(writer, value));
   [said.mayVote, said.isSittingOut, said.isRepairing, false, said.isClockWrong, said.doClocksAgree].forEach((flag) =>
     writer.bool(flag),
   );

@@ -9,7 +9,6 @@ import { createServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { extname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import type { Browser, LaunchOptions } from '@playwright/test';
 import { createCertificate, launchBrowser } from './https.ts';
 
@@ -65,8 +64,11 @@ export class Site {
       socket.destroy();
     } else if (this.failure === 'silence' || this.withheld?.test(`${request.method} ${path}`)) {
       this.silent.push(socket);
+    } else if (this.withheld !== null && path.endsWith('/pieces')) {
+      // The web app then sends the chunk whole, so that `withheld` can name it.
+      request.resume().on('end', () => response.writeHead(409).end('{}'));
     } else if (this.failure === null && this.#replica !== null && path.startsWith('api/')) {
-      proxy(request, response, `${this.#replica.url}/${path}`, this.withheld !== null && /blobs\/\w+\/status$/.test(path));
+      proxy(request, response, `${this.#replica.url}/${path}`);
     } else if (typeof this.failure === 'number' || !/\.\w+$/.test(path) || !url.startsWith(PATH)) {
       response.writeHead(Number(this.failure) || 404).end('an error page');
     } else {
@@ -99,18 +101,12 @@ export class Site {
   }
 }
 
-function proxy(request: IncomingMessage, response: ServerResponse, url: string, hidesPieces: boolean): void {
+function proxy(request: IncomingMessage, response: ServerResponse, url: string): void {
   const { authorization, 'content-type': type = 'application/json' } = request.headers;
   const headers = { 'content-type': type, ...(authorization && { authorization }) };
   const forwarded = forward(url, { method: request.method, headers }, (answer) => {
     response.writeHead(answer.statusCode ?? 502, answer.headers);
-    if (hidesPieces) {
-      // The new name has the same length, so the headers stay valid.
-      const hide = (status: string) => response.end(status.replace('accepts_pieces', 'unknown_member'));
-      text(answer).then(hide, () => response.destroy());
-    } else {
-      answer.on('error', () => response.destroy()).pipe(response);
-    }
+    answer.on('error', () => response.destroy()).pipe(response);
   });
   response.on('close', () => forwarded.destroy());
   request.pipe(forwarded.on('error', () => response.destroy()));

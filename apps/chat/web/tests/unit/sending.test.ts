@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
-import { collectOutbox, CoreClient, Replicas, rewriteOutbox, Trust } from 'outvote-client/core';
+import { collectOutbox, CoreClient, orphanOutbox, Replicas, rewriteOutbox, Trust } from 'outvote-client/core';
 import { fromHex, toHex } from 'outvote-client/encoding';
 import { deliveryOf, Outbox } from 'outvote-client/test-support/protocol';
 import { digest } from 'outvote-client/verify';
@@ -340,3 +340,38 @@ for (const hasStarted of [false, true]) {
     }
   });
 }
+
+/** Returns the operations that a key's outbox reports as unsent. */
+async function unsentOf(publicKey: Uint8Array): Promise<string[]> {
+  const { waiting } = await new Outbox(`any/${toHex(publicKey)}`).letters();
+  return waiting.filter(({ refusal }) => refusal !== undefined).map(({ payload }) => toHex(payload));
+}
+
+// H40
+for (const isCollected of [false, true]) {
+  test(`a second successor reports a request whose number it has used${isCollected ? ', even after another move' : ''}`, async () => {
+    const { key, tab, sent } = await browser(isCollected ? 53 : 54);
+    await orphanOutbox(idOf(before));
+    const cluster = isCollected ? unmoved : after;
+    if (isCollected) {
+      await collectOutbox(idOf(before), idOf(after));
+    }
+    await tab(cluster, key.sign, idOf(isCollected ? after : before)).resume();
+    await until(() => sent(cluster).length >= 2);
+    assert.deepEqual(sent(cluster), numbered('b', 'c'));
+    assert.deepEqual(await unsentOf(key.publicKey), [toHex(encodeOperation(says('a')))]);
+  });
+}
+
+test('a failed message survives a move, and an executed one is not reported', async () => {
+  for (const hasFailed of [false, true]) {
+    const { key, tab } = await browser(hasFailed ? 55 : 56);
+    if (hasFailed) {
+      await new Outbox(`${idOf(before)}/${toHex(key.publicKey)}`).settle({ nonce: 1, isKept: true });
+    }
+    const next = tab(after);
+    await next.resume();
+    assert.deepEqual(await unsentOf(key.publicKey), hasFailed ? [toHex(encodeOperation(says('a')))] : []);
+    await until(() => next.waiting.filter(({ isOver }) => isOver).length === Number(hasFailed));
+  }
+});

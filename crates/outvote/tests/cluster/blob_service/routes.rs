@@ -30,10 +30,7 @@ async fn an_upload_resumes_after_a_crash_and_is_approved_only_when_complete() {
     let (id, manifest) = (reserve(&fixture.client, &bytes).await, Manifest::of(&bytes).unwrap());
     let chunks: Vec<&[u8]> = bytes.chunks(BLOB_CHUNK_BYTES).collect();
     let status = fixture.get(1, id, "status", Access::Upload).await.json();
-    assert_eq!(
-        status,
-        json!({"has_manifest": false, "missing": [0, 1, 2], "approvals": [], "accepts_pieces": true})
-    );
+    assert_eq!(status, json!({"has_manifest": false, "missing": [0, 1, 2], "approvals": []}));
     assert_eq!(fixture.put(1, id, "0", chunks[0]).await.error(), error(404, "blob-missing"));
     for (part, body) in [("manifest", manifest.as_bytes()), ("2", chunks[2]), ("0", chunks[0])] {
         assert_eq!(fixture.put(1, id, part, body).await.json(), json!({}));
@@ -43,10 +40,7 @@ async fn an_upload_resumes_after_a_crash_and_is_approved_only_when_complete() {
     let handle = fixture.cluster.handle(ReplicaId(1)).unwrap();
     handle.last_executed().wait_for(|executed| *executed >= id.sequence()).await.unwrap();
     let status = fixture.get(1, id, "status", Access::Upload).await.json();
-    assert_eq!(
-        status,
-        json!({"has_manifest": true, "missing": [1], "approvals": [], "accepts_pieces": true})
-    );
+    assert_eq!(status, json!({"has_manifest": true, "missing": [1], "approvals": []}));
 
     assert_eq!(fixture.put(1, id, "1", chunks[1]).await.status, 200);
     let certificate = fixture.certificate(1, id, 4).await;

@@ -3,10 +3,10 @@
 //! A signed response contains no timestamp, so that one signature can serve every client until the
 //! next block. Clients use these statements to check that a response is recent.
 
-use super::answers::{json_response, with_slot};
-use super::error::stopping;
-use super::extract::QueryString;
-use super::gateway::Gateway;
+use crate::answers::{json_response, with_slot};
+use crate::error::stopping;
+use crate::extract::QueryString;
+use crate::gateway::Gateway;
 use axum::extract::State;
 use axum::response::Response;
 use futures_util::future::join_all;
@@ -30,7 +30,8 @@ const SHARED_FOR: Duration = Duration::from_millis(450);
 /// The maximum number of challenges that can be in flight to the replicas at once (B1).
 const IN_FLIGHT_MAX: usize = 128;
 
-pub(crate) fn about() -> Route {
+/// Describes the route.
+pub fn about() -> Route {
     let statement = object(&[("body", hexadecimal()), ("signature", hexadecimal())]);
     let about = "The signed status statement of each replica that responds";
     Route::new(about, object(&[("statements", list(statement))])).query(
@@ -43,12 +44,12 @@ pub(crate) fn about() -> Route {
 /// The URL parameters of a request for statements.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct StatementsQuery {
+pub struct StatementsQuery {
     challenge: Option<String>,
 }
 
 /// `GET /api/v1/statements?challenge=HEX`
-pub(crate) async fn statements(
+pub async fn statements(
     State(statements): State<Statements>,
     QueryString(query): QueryString<StatementsQuery>,
 ) -> Result<Response, ApiError> {
@@ -67,7 +68,7 @@ pub(crate) async fn statements(
 
 /// Collects the replicas' signed status statements.
 #[derive(Clone)]
-pub(crate) struct Statements {
+pub struct Statements {
     handle: NodeHandle,
     gateway: Gateway,
     places: Arc<Semaphore>,
@@ -76,14 +77,15 @@ pub(crate) struct Statements {
 }
 
 impl Statements {
-    pub(crate) fn new(handle: &NodeHandle, gateway: &Gateway) -> Self {
+    /// Creates the collector of the replica with this handle.
+    pub fn new(handle: &NodeHandle, gateway: &Gateway) -> Self {
         let places = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
         Self { handle: handle.clone(), gateway: gateway.clone(), places, latest: Arc::default() }
     }
 
     /// Returns recent statements without a challenge, as JSON. Concurrent callers share one round
     /// of requests.
-    pub(super) async fn shared(&self) -> Result<String, ApiError> {
+    pub async fn shared(&self) -> Result<String, ApiError> {
         let mut latest = Arc::clone(&self.latest).lock_owned().await;
         if let Some((_, json)) = latest.as_ref().filter(|(asked_at, _)| asked_at.elapsed() < SHARED_FOR) {
             return Ok(json.clone());
