@@ -1,24 +1,18 @@
 <script lang="ts">
   import { escapeName } from '../lib/text/escape.ts';
-  import { isPicture, formatSize } from '../lib/media/files.ts';
   import { summaryOf } from '../lib/media/duration.ts';
-  import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import type { Upload } from '../state/upload.svelte.ts';
   import Icon from './Icon.svelte';
   import UploadError from './UploadError.svelte';
 
-  const chat = getChat();
-
   /** A file in the composer, which will be sent with the draft. */
   let { room, upload }: { room: Room; upload: Upload } = $props();
-  let { ready, blob, sent } = $derived(upload);
+  let { blob } = $derived(upload);
 </script>
 
 <div class="tray">
-  {#if ready !== null && isPicture(ready.media)}<span class="pic">
-      {#await chat.attachments.picture(room.name, '', ready) then source}<img src={source} alt="" />{/await}
-    </span>{:else if blob?.thumbnail}<span class="pic"><img src={blob.thumbnail} alt="" /></span>{/if}
+  {#if blob?.thumbnail}<span class="pic"><img src={blob.thumbnail} alt="" /></span>{/if}
   <div class="grow">
     {#if !upload.isStuck}<div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>{/if}
     {#if upload.isStuck}
@@ -47,13 +41,8 @@
           </button>
         </div>
       {/if}
-    {:else if ready === null}
-      <div class="t12 dim">Preparing</div>
-    {:else if sent >= ready.size}
-      <div class="t12 dim">{formatSize(ready.size)}, ready to be sent</div>
     {:else}
-      <div class="t12 dim">{formatSize(sent)} of {formatSize(ready.size)}</div>
-      <progress max={ready.size} value={sent} aria-label="Preparing {escapeName(upload.name)}"></progress>
+      <div class="t12 dim">Preparing</div>
     {/if}
   </div>
   <button

@@ -12,8 +12,8 @@
 
   let photos = $derived(attached.filter(isUnsentPhoto).length > 1 ? attached.filter(isUnsentPhoto) : []);
   let rows = $derived(attached.filter((one) => one === selected || !photos.includes(one)));
-  let isReady = $derived(photos.every(({ blob, ready, sent }) => blob !== null || (ready !== null && sent >= ready.size)));
-  let size = $derived(photos.reduce((sum, { blob, ready }) => sum + (blob?.outgoing.data.size ?? ready?.size ?? 0), 0));
+  let isReady = $derived(photos.every(({ blob }) => blob !== null));
+  let size = $derived(photos.reduce((sum, { blob }) => sum + (blob?.outgoing.data.size ?? 0), 0));
   let choices = $derived(photos.flatMap(({ blob }) => (blob?.versions ? [blob.outgoing === blob.versions.original] : [])));
   let originals = $derived(choices.filter(Boolean).length);
 </script>

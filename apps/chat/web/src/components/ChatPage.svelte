@@ -7,7 +7,6 @@
   import Rooms from './Rooms.svelte';
   import Welcome from './Welcome.svelte';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
-  import { PUSH_RULES } from '../lib/chat/source.ts';
   import { clearInstalledDrafts } from '../lib/chat/drafts.ts';
   import { isAppStorable } from '../lib/browser/service-worker.ts';
   import { loadStage } from '../stage/panel.ts';
@@ -68,7 +67,7 @@
   $effect(() => {
     // Even without HTTPS, this tab can spare the user's other devices a push.
     const isUseful = isAppStorable() || chat.devices.others.length > 0;
-    if (chat.push === null && chat.version >= PUSH_RULES && chat.name !== null && isUseful) {
+    if (chat.push === null && !chat.isUpgrading && chat.name !== null && isUseful) {
       // A failed download is repeated when the device list is next loaded.
       void chat.devices.mine;
       import('../state/push.svelte.ts').then(

@@ -4,7 +4,6 @@
   import { mentionsIn } from '../lib/chat/markup.ts';
   import { AT, partialMention } from '../lib/chat/mentions.ts';
   import type { Person } from '../lib/chat/rooms.ts';
-  import { POLL_RULES } from '../lib/chat/source.ts';
   import { isTouchDevice, leadTo } from '../lib/browser/fields.ts';
   import { prefersPastedText, formatSize } from '../lib/media/files.ts';
   import { directionOf } from '../lib/text/direction.ts';
@@ -53,7 +52,7 @@
   });
   /** A name that was typed in full comes first, so that Enter never turns it into a longer one. */
   let names = $derived.by(() => {
-    if (asked === undefined || chat.version === 1) {
+    if (asked === undefined) {
       return [];
     }
     const byDisplayName = mentionable.filter(({ key }) => hasWordStartingWith(chat.people.displayNameOf(key), asked));
@@ -70,7 +69,7 @@
   });
 
   // Load the room's members, because a mention may be pasted or name a member who never wrote.
-  let hasAt = $derived(chat.version > 1 && AT.test(composer.text));
+  let hasAt = $derived(AT.test(composer.text));
   $effect(() => {
     if (hasAt) {
       chat.source.people(room.name).then(
@@ -178,7 +177,7 @@
 
   function editLatest() {
     const item = room.entries.recent.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
-    if (item?.kind === 'message' && item.poll === undefined && chat.version > 1) {
+    if (item?.kind === 'message' && item.poll === undefined) {
       composer.change(item.index, item.text);
     }
   }
@@ -229,7 +228,7 @@
   }
 
   function add(chosen: FileList | undefined | null): boolean {
-    if (chosen == null || chosen.length === 0 || chat.version === 1) {
+    if (chosen == null || chosen.length === 0) {
       return false;
     }
     // Even if the file is not accepted, stop the browser from opening it in place of the chat.
@@ -237,7 +236,7 @@
       return true;
     }
     view.isTyping = true;
-    composer.attached = [...composer.attached, ...Array.from(chosen, (file) => new Upload(chat, room.name, file))];
+    composer.attached = [...composer.attached, ...Array.from(chosen, (file) => new Upload(chat, file))];
     // Focus the text field, so that Enter sends the file.
     leadTo(field);
     return true;
@@ -302,7 +301,7 @@
   {#if bytes > MAX_BYTES}<div class="tray t13" role="alert">
       This message is too long ({formatSize(bytes)}). Send it in parts.
     </div>{/if}
-  {#if chat.version > 1 && composer.editing === null}
+  {#if composer.editing === null}
     <input class="sr" type="file" multiple tabindex="-1" aria-hidden="true" bind:this={picker} onchange={choose} />
     <button type="button" class="icon" aria-label="Add a picture or a file" onclick={() => picker?.click()}>
       <Icon name="picture" />
@@ -333,7 +332,7 @@
   >
     <Icon name="smile" />
   </button>
-  {#if chat.version >= POLL_RULES && composer.editing === null}
+  {#if composer.editing === null}
     <!-- On a phone, the text needs this button's space. -->
     <button
       type="button"
@@ -345,7 +344,7 @@
       <Icon name="poll" />
     </button>
   {/if}
-  {#if chat.blobs.isSupported && lazy.parts !== null}<lazy.parts.VoiceRecorder {room} {canSend} {onsend} />{/if}
+  {#if lazy.parts !== null}<lazy.parts.VoiceRecorder {room} {canSend} {onsend} />{/if}
   <!-- The text field keeps the focus, so that a phone's keyboard stays open. -->
   <button
     class={['send', { ready: isReady }]}

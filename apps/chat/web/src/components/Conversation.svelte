@@ -38,7 +38,7 @@
     );
     return latest?.kind === 'change' && latest.untilUs / 1_000 > now.ms ? latest : null;
   });
-  let isEncrypted = $derived(chat.encryption.mustBeEncrypted(room.name) && chat.version > 1);
+  let isEncrypted = $derived(chat.encryption.mustBeEncrypted(room.name) && chat.hasDevices);
   let about = $derived(
     info === undefined
       ? ''

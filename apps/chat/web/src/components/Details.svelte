@@ -91,7 +91,7 @@
             ? 'Direct messages between the two of you.'
             : 'Private room. Only invited people can join.'}
       </p>
-      {#if chat.version >= 4 && isGroup && (info?.role === 'owner' || info?.role === 'moderator')}
+      {#if isGroup && (info?.role === 'owner' || info?.role === 'moderator')}
         <button class="link t13 rename" onclick={() => (view.dialog = { kind: 'rename', room: room.name })}>
           Change name or picture
         </button>
@@ -160,7 +160,7 @@
       <Choice icon="save" label={saving || 'Export messages and files'} disabled={saving !== ''} onclick={save} />
       {#if isGroup && own !== undefined}
         <Choice icon="leave" label="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
-        {#if chat.version > 1 && people.every(({ role }) => role !== 'owner')}
+        {#if people.every(({ role }) => role !== 'owner')}
           <Choice icon="plus" label="Become the room’s owner" onclick={() => change({ kind: 'claim-room', room: room.name })} />
         {/if}
       {:else if info?.access === 'public' && members.isKnown}

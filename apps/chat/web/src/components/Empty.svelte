@@ -1,7 +1,6 @@
 <script lang="ts">
   import { copy } from '../lib/browser/copy.ts';
   import { LOBBY } from '../lib/chat/rooms.ts';
-  import { POLL_RULES } from '../lib/chat/source.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { baseUrl, isLocal } from 'outvote-client/browser';
   import { sentence } from '../lib/text/english.ts';
@@ -22,8 +21,8 @@
   let direct = $derived(info?.direct);
   /** Whether anyone can join with only the room's URL, without an invitation. */
   let isPublic = $derived(info?.access === 'public' && !chat.isInviteOnly);
-  let hasLink = $derived(isPublic || (chat.version > 2 && (info?.role ?? 'member') !== 'member'));
-  let offersPoll = $derived(chat.committee.demo && room.name === LOBBY && chat.version >= POLL_RULES);
+  let hasLink = $derived(isPublic || (info?.role ?? 'member') !== 'member');
+  let offersPoll = $derived(chat.committee.demo && room.name === LOBBY && !chat.isUpgrading);
   let isCopied = $state(false);
   let isLocalLink = $state(false);
   const invite = () => (view.dialog = { kind: 'invite', room: room.name });

@@ -25,9 +25,7 @@
   /** Returns a reason not to make this person the room's owner, or `''` if there is none. */
   const successorWarning = ({ key, mutedUntilUs }: Person) =>
     blocked.has(key) ? 'you blocked them' : mutedUntilUs > clusterNowMs() * 1_000 ? 'muted' : '';
-  let candidates = $derived(
-    chat.version > 1 ? ownerCandidates(members.all, chat.me, (person) => successorWarning(person) !== '') : [],
-  );
+  let candidates = $derived(ownerCandidates(members.all, chat.me, (person) => successorWarning(person) !== ''));
   let successor = $derived((candidates.find(({ key }) => key === picked) ?? candidates[0])?.key);
   let after = $derived.by(() => {
     if (info?.access === 'public') {

@@ -20,7 +20,7 @@
 </script>
 
 <div class="acts" role="toolbar" aria-label="Message">
-  {#if chat.version > 1 && !item.isDeleted && isConfirmed}
+  {#if !item.isDeleted && isConfirmed}
     <button class="icon" tabindex="-1" aria-label="Thumbs up" onclick={() => react(chat, room, item, '👍')}>
       <span aria-hidden="true">👍</span>
     </button>
@@ -28,7 +28,7 @@
       <Icon name="smile" />
     </button>
   {/if}
-  {#if chat.version > 1 && !item.isDeleted}
+  {#if !item.isDeleted}
     <button class="icon" tabindex="-1" aria-label="Reply" onclick={() => room.composer.answer(item.index)}>
       <Icon name="reply" />
     </button>

@@ -19,13 +19,12 @@
   /** The menu of all actions on a message, for touch and keyboard users. */
   let { room, item }: { room: Room; item: MessageItem } = $props();
   const DAY_MS = 24 * 3_600 * 1_000;
-  let isNew = $derived(chat.version > 1 && !item.isDeleted);
   let isOwn = $derived(item.key === chat.me);
   let role = $derived(chat.rooms.info(room.name)?.role);
   let isAsking = $state(false);
   let isInCharge = $derived(role === 'owner' || role === 'moderator');
   /** Deleting needs all of the message's edits, and reporting needs the current moderators. */
-  let isCurrent = $derived(isNew && room.savedMs === null);
+  let isCurrent = $derived(!item.isDeleted && room.savedMs === null);
   /** A user who is the room's only moderator has nobody to report a message to. */
   let mayReport = $derived(
     isCurrent &&
@@ -47,7 +46,7 @@
     <Thumbnail {room} {item} /><b><bdi>{name}</bdi></b>
     <Excerpt text={item.text || item.file?.name || 'Deleted'} />
   </p>
-  {#if isNew}
+  {#if !item.isDeleted}
     <div class="faces">
       {#each FAVOURITES as { symbol, word } (symbol)}
         <button aria-label={word} onclick={() => then(() => react(chat, room, item, symbol))}>
@@ -60,7 +59,7 @@
     </div>
   {/if}
   <ul class="rows">
-    {#if isNew}<li>
+    {#if !item.isDeleted}<li>
         <button class="grow" onclick={() => then(() => room.composer.answer(item.index))}><Icon name="reply" />Reply</button>
       </li>{/if}
     {#if item.text !== ''}<li>
@@ -77,7 +76,7 @@
         <Icon name="info" />Info
       </button>
     </li>
-    {#if isNew && isOwn && item.poll === undefined && clusterNowMs() - item.timeUs / 1_000 < DAY_MS}
+    {#if !item.isDeleted && isOwn && item.poll === undefined && clusterNowMs() - item.timeUs / 1_000 < DAY_MS}
       <li>
         <button class="grow" onclick={() => then(() => room.composer.change(item.index, item.text))}>
           <Icon name="pen" />Edit

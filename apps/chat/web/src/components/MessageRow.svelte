@@ -2,7 +2,6 @@
   import type { Row } from '../lib/chat/albums.ts';
   import { isPlain } from '../lib/chat/markup.ts';
   import { provisionalIndex } from '../lib/chat/order.ts';
-  import { POLL_RULES } from '../lib/chat/source.ts';
   import { systemMessageOf } from '../lib/chat/system-messages.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { escapeName } from '../lib/text/escape.ts';
@@ -141,7 +140,7 @@
       <p class="gone">Waiting for this message. It appears when somebody who has read it is online.</p>
     {:else if message.isUnknown}
       <p class="gone">This message needs a newer version of the app.</p>
-    {:else if message.poll !== undefined && chat.version >= POLL_RULES && lazy.parts !== null}
+    {:else if message.poll !== undefined && !chat.isUpgrading && lazy.parts !== null}
       {#if waiting === null}
         <lazy.parts.PollCard {room} item={message} poll={message.poll} isStop={isActive} />
       {:else}

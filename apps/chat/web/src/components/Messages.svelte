@@ -313,16 +313,15 @@
       Home: () => (room.hasEarlier ? go(0) : step(0)),
       End: () => (room.closeWindow(), step(Infinity)),
       Escape: onleave,
-      ...(pending[below]?.isDeleted === false && chat.version > 1 && { r: () => room.composer.answer(place.index) }),
+      ...(pending[below]?.isDeleted === false && { r: () => room.composer.answer(place.index) }),
       ...(item?.kind === 'message' && {
         Enter: () => (view.dialog = { kind: 'actions', ...place }),
         i: () => (view.dialog = { kind: 'proof', ...place }),
         p: () => (view.dialog = { kind: 'proof', ...place }),
-        ...(chat.version > 1 &&
-          !item.isDeleted && {
-            r: () => room.composer.answer(place.index),
-            e: () => (view.dialog = { kind: 'react', ...place }),
-          }),
+        ...(!item.isDeleted && {
+          r: () => room.composer.answer(place.index),
+          e: () => (view.dialog = { kind: 'react', ...place }),
+        }),
       }),
     };
     const action = actions[event.key];
@@ -369,7 +368,7 @@
     wanted = undefined;
     const photo = (event.target as Element).closest<HTMLElement>('[data-photo]')?.dataset['photo'];
     const index = photo === undefined ? indexOf(event.target) : Number(photo);
-    gestures?.press(event, index === null ? undefined : chat.unconfirmed.itemAt(room, index), chat.version > 1);
+    gestures?.press(event, index === null ? undefined : chat.unconfirmed.itemAt(room, index));
   }
 </script>
 

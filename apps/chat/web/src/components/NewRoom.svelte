@@ -4,7 +4,6 @@
   import { submitOperation } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { createEncryptedRoom } from '../state/encryption/inviting.ts';
-  import { ENCRYPTION_RULES } from '../lib/encryption/room-decryptor.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
 
@@ -22,8 +21,7 @@
       return;
     }
     [isBusy, errorText] = [true, ''];
-    await chat.learnVersion();
-    if (access === 'invite-only' && chat.encryption.isPossible) {
+    if (access === 'invite-only') {
       ({ room, errorText } = await createEncryptedRoom(chat, { title: room, sign: '', hue: null }));
     } else {
       errorText = await submitOperation(chat, { kind: 'create-room', room, access });
@@ -47,11 +45,7 @@
       <legend>Who can join?</legend>
       <label>
         <input type="radio" name="access" value="invite-only" bind:group={access} /><span>
-          <b>Only people I invite</b><small>
-            {chat.version >= ENCRYPTION_RULES
-              ? 'A private, end-to-end encrypted room. Nobody else can read or find it.'
-              : 'Only invited people see it in their list of rooms. It is not encrypted, so anyone who runs a machine can read it.'}
-          </small>
+          <b>Only people I invite</b><small> A private, end-to-end encrypted room. Nobody else can read or find it. </small>
         </span>
       </label>
       <label>

@@ -1,5 +1,4 @@
 <script lang="ts">
-  import { PUSH_RULES } from '../lib/chat/source.ts';
   import { isTouchDevice } from '../lib/browser/fields.ts';
   import { isInstalled, storageEvictingBrowser } from '../lib/browser/home-screen.ts';
   import { isAppStorable } from '../lib/browser/service-worker.ts';
@@ -24,7 +23,7 @@
   ]);
   let missing = $derived([
     ...(isAppStorable() ? [] : ['its address used HTTPS']),
-    ...(chat.version >= PUSH_RULES ? [] : ['its machines were upgraded']),
+    ...(chat.isUpgrading ? ['its machines were upgraded'] : []),
   ]);
   const REJECTED = 'A machine reports that the push service rejected its message. Ask its owner to run “outvote doctor”.';
 </script>

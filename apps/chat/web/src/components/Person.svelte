@@ -49,11 +49,10 @@
   let bytes = $derived(fromHex(key) ?? new Uint8Array());
   let person = $derived(members.find(key));
   let own = $derived(members.find(chat.me)?.role ?? 'member');
-  let hasRoles = $derived(chat.version > 1);
   let isPublic = $derived(info?.access === 'public');
   let isStopped = $derived((person?.mutedUntilUs ?? 0) / 1_000 > clusterNowMs());
   let isOut = $derived((person?.bannedUntilUs ?? 0) / 1_000 > clusterNowMs());
-  let mayAct = $derived(person !== undefined && info?.direct === null && outranks(own, person.role) && (hasRoles || !isPublic));
+  let mayAct = $derived(person !== undefined && info?.direct === null && outranks(own, person.role));
   let encrypted = $derived(info?.direct === null ? chat.encryption.known(room) : undefined);
   let isCoOwner = $derived(own === 'owner' && person?.role === 'owner' && key !== chat.me && info?.direct === null);
   /** Whether this device has room keys from before the person was invited. */
@@ -137,7 +136,7 @@
       </div>
     </div>
     <ul class="rows">
-      {#if hasRoles && !info?.direct}<Choice icon="chat" label="Write to {name}" onclick={write} />{/if}
+      {#if !info?.direct}<Choice icon="chat" label="Write to {name}" onclick={write} />{/if}
       <BlockChoice {key} {name} />
       {#if hasOlderKeys}<Choice icon="clock" label="Share earlier messages" asks onclick={() => ask('history')} />{/if}
     </ul>
@@ -156,15 +155,10 @@
           {#if isOut}
             <Choice icon="people" label="Unban {name}" onclick={() => restrict('ban', 0)} />
           {:else}
-            {#if hasRoles && own === 'owner'}<Choice
-                icon="people"
-                label="Role: {person?.role}"
-                asks
-                onclick={() => ask('role')}
-              />{/if}
+            {#if own === 'owner'}<Choice icon="people" label="Role: {person?.role}" asks onclick={() => ask('role')} />{/if}
             {#if isStopped}
               <Choice icon="pen" label="Unmute {name}" onclick={() => restrict('mute', 0)} />
-            {:else if hasRoles}
+            {:else}
               <Choice icon="hush" label="Mute {name} in this room" asks onclick={() => ask('stop')} />
             {/if}
             <Choice icon="leave" label="Remove {name} from the room" asks onclick={() => ask('out')} />

@@ -1,5 +1,4 @@
 <script lang="ts">
-  import { USER_PROFILE_RULES } from '../lib/chat/source.ts';
   import { OVERRIDE_AFTER_US, wasListedLongEnough } from '../lib/devices/list-rules.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { storageEvictingBrowser } from '../lib/browser/home-screen.ts';
@@ -54,18 +53,16 @@
         {#if chat.people.displayNameOf(chat.me) === ''}<bdi>{escapeName(name)}</bdi>{:else}<PersonName key={chat.me} />{/if}
       </b>
       <p class="t13 dim">
-        Only {chat.hasDevices ? 'your own devices' : 'this browser'} can write as <bdi>{escapeName(name)}</bdi>.
+        Only your own devices can write as <bdi>{escapeName(name)}</bdi>.
       </p>
     </div>
   </div>
   {#if !key.isKeyPersistent}
     <p>This window cannot store your account, so you lose it when you close the window.</p>
-  {:else if !chat.hasDevices}
-    <p>If you clear this site’s data in your browser, you lose your account.</p>
   {:else if storageEvictingBrowser(navigator) !== null}
     <p class="t13"><SafariHint /></p>
   {/if}
-  {#if chat.version >= USER_PROFILE_RULES && chat.userProfiles !== null}<ProfileRows profiles={chat.userProfiles} />{/if}
+  {#if !chat.isUpgrading && chat.userProfiles !== null}<ProfileRows profiles={chat.userProfiles} />{/if}
   {#if chat.hasDevices}<DeviceRows />{/if}
   <ul class="rows">
     {#if chat.hasDevices}

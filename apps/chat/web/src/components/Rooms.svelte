@@ -160,8 +160,6 @@
   <LazySignedInNotice />
   <div class="foot">
     <button class="btn" onclick={() => (view.dialog = { kind: 'new-room' })}><Icon name="plus" />New room</button>
-    {#if chat.version > 1}
-      <button class="btn" onclick={() => (view.dialog = { kind: 'direct' })}><Icon name="pen" />Direct message</button>
-    {/if}
+    <button class="btn" onclick={() => (view.dialog = { kind: 'direct' })}><Icon name="pen" />Direct message</button>
   </div>
 </div>

@@ -63,16 +63,15 @@
   {:else if chat.committeeFollower.hasLeft}
     <span class="desk">The machine at this address has left the chat.</span>
     <span class="phone">This address will stop working.</span>
-    {#if chat.hasDevices}
-      <button class="link" onclick={() => (view.dialog = { kind: 'move' })}>Move to another machine</button>
-    {:else}
-      <button class="link" onclick={() => (view.isAskingMachines = true)}>What to do</button>
-    {/if}
+    <button class="link" onclick={() => (view.dialog = { kind: 'move' })}>Move to another machine</button>
   {:else if shown?.isServerDown === true}
     <Icon name="off" small /><span>{shown.trust.ariaLabel}.</span>
     <span class="desk">What you write will be sent later.</span>
   {:else if shown?.trust.label === 'Offline'}
     <Icon name="off" small />Offline. What you write will be sent later.
+  {:else if chat.isUpgrading}
+    <Icon name="clock" small />This chat is upgrading.
+    <span class="desk">What you write will be sent afterwards.</span>
   {:else if cluster.isConnecting}
     Connecting …
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}

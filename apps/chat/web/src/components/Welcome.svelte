@@ -3,7 +3,6 @@
   import { readRegistered } from '../lib/chat/entries.ts';
   import { titleOf } from '../lib/chat/titles.ts';
   import { escapeName, typedName } from '../lib/text/escape.ts';
-  import { baseUrl } from 'outvote-client/browser';
   import { failureMessage } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
@@ -17,7 +16,6 @@
 
   /** Limits the search for a numbered alternative to a name that is taken. */
   const MAX_TRIES = 20;
-  const MAX_OTHERS = 3;
 
   let name = $state(chat.nameBefore);
   let field = $state<HTMLInputElement | null>(null);
@@ -29,13 +27,6 @@
   /** An available name that is similar to the requested name. */
   let free = $state('');
   let taken = $state('');
-  /** Whether the visitor claims that the taken name is their own. */
-  let isSame = $state(false);
-  /**
-   * The URLs of other replicas. Browser storage is per origin, so the visitor's key may be stored
-   * under one of them.
-   */
-  let others = $derived(chat.replicas.origins.filter(({ url }) => url !== baseUrl()).slice(0, MAX_OTHERS));
 
   const { committee } = chat;
   let isTrusting = $derived(committee.mode === 'federated');
@@ -72,7 +63,7 @@
     if (wanted === '' || isBusy) {
       return;
     }
-    [errorText, free, taken, isSame, isBusy, invitationFlow.errorText] = ['', '', '', false, true, ''];
+    [errorText, free, taken, isBusy, invitationFlow.errorText] = ['', '', '', true, ''];
     const [lookalike] = await chat.findLookalikes(wanted);
     if (lookalike !== undefined) {
       [taken, free] = [lookalike, await findFree(lookalike)];
@@ -184,38 +175,25 @@
     </button>
   </form>
   <p class="answer" id="about-name" role="status">
-    {#if taken !== '' && !isSame}
+    {#if taken !== ''}
       <span class="said">The name <bdi>{escapeName(taken)}</bdi> is taken. Is that you?</span>
-    {:else if taken !== ''}
-      Then use the browser in which you first picked the name. Only that browser can write as <bdi>{escapeName(taken)}</bdi>.
-      {#if others.length > 0}
-        <span class="dim">
-          If it was this browser, try the chat’s other web addresses:
-          {#each others as { url }, at (url)}{at === 0 ? '' : ', '}<a class="link" href="{url}/{location.hash}">
-              {new URL(url).host}
-            </a>{/each}.
-        </span>
-      {/if}
     {:else if errorText !== ''}
       {escapeName(errorText)}
     {:else if isBusy && (sending?.state.kind === 'pending' || sending?.state.kind === 'unproven')}
       {isOnline
         ? 'Waiting for the other machines. You will join as soon as enough of them are online.'
         : 'You are offline. You will join when you are back online.'}
+    {:else if chat.isUpgrading}
+      This chat is upgrading. You can join when its machines have finished.
     {:else if !isBusy}
       <span class="dim">Pick a name. It cannot be changed later.</span>
     {/if}
   </p>
   {#if taken !== ''}
     <div class="asks">
-      {#if !isSame}<button
-          class="btn"
-          onclick={() => (chat.hasDevices ? (chat.devices.signInMethod = 'device') : (isSame = true))}
-        >
-          Yes, that is me
-        </button>{/if}
+      <button class="btn" onclick={() => (chat.devices.signInMethod = 'device')}>Yes, that is me</button>
       {#if free !== ''}<button class="btn" onclick={() => take(free)}>
-          <span class="cut">{isSame ? 'Join as' : 'No, I am'} <bdi>{escapeName(free)}</bdi></span>
+          <span class="cut">No, I am <bdi>{escapeName(free)}</bdi></span>
         </button>{/if}
     </div>
   {/if}
@@ -229,7 +207,7 @@
     {/if}
     {isTrusting ? 'This chat cannot detect false data from its own machines.' : ''}
   </small>
-  {#if chat.hasDevices && taken === ''}
+  {#if taken === ''}
     <small class="been">
       {#if isGuest && inviter !== ''}
         Are you <bdi>{inviter}</bdi>, or a member on another device? Sign in here with your existing account.

@@ -47,7 +47,6 @@ export { RoomPins } from '../state/devices/room-pins.svelte.ts';
 export { checkSignedLists } from '../state/devices/signed-lists.ts';
 export { encryptorOf } from '../state/encryption/message-encryptor.ts';
 export { KeySharing } from '../state/encryption/key-sharing.ts';
-export { uploadPieces } from '../state/piece-upload.ts';
 export { DeviceSync } from '../state/devices/sync.ts';
 export { default as ApprovalPrompt } from './machines/ApprovalPrompt.svelte';
 export { default as FounderNotice } from './machines/FounderNotice.svelte';

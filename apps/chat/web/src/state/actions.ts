@@ -81,10 +81,7 @@ export function sendText(chat: Chat, room: Room, text: string): void {
 export function sendDraft(chat: Chat, room: Room, written: string): void {
   const text = wellFormed(written);
   const { reply, editing } = room.composer;
-  if (chat.version === 1) {
-    const after = room.isLoaded ? room.entries.newest : null;
-    keep(room, { text, reply }, chat.sender.send({ kind: 'post', room: room.name, text }, after));
-  } else if (editing !== null) {
+  if (editing !== null) {
     // An edit notifies only the users that the message did not already mention.
     const before = room.entries.item(editing);
     const alreadyMentioned = before?.kind === 'message' ? mentioned(chat, before.text) : [];
@@ -109,48 +106,19 @@ export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[]
     [...composer.leaving, ...files],
   ];
   composer.sent();
-  if (chat.blobs.isSupported) {
-    files.forEach(({ name, signal }) => recordUnsavedFile(chat.device, name, signal));
-  }
+  files.forEach(({ name, signal }) => recordUnsavedFile(chat.device, name, signal));
   for (const one of files) {
     const ready = await one.done;
     const { text, reply } = one;
     if (ready === null || one.isStopped) {
       continue;
     }
-    if ('outgoing' in ready) {
-      // The user may have chosen the original file since it was prepared.
-      const { outgoing } = one.blob ?? ready;
-      await chat.blobs.send(room.name, { ...outgoing, text, reply, notify: mentioned(chat, text) }, one.signal).then(
-        () => composer.detach(one),
-        (error: unknown) => one.fail(error),
-      );
-    } else {
-      const { file, size, name, media, width, height, key } = ready;
-      keep(
-        room,
-        { text, reply },
-        write(
-          chat,
-          room,
-          {
-            kind: 'file',
-            file,
-            size,
-            name,
-            media,
-            width,
-            height,
-            text,
-            reply,
-            originalTimeUs: null,
-            ...(key !== undefined && { key }),
-          },
-          mentioned(chat, text),
-        ),
-      );
-      room.composer.detach(one);
-    }
+    // The user may have chosen the original file since it was prepared.
+    const { outgoing } = one.blob ?? ready;
+    await chat.blobs.send(room.name, { ...outgoing, text, reply, notify: mentioned(chat, text) }, one.signal).then(
+      () => composer.detach(one),
+      (error: unknown) => one.fail(error),
+    );
   }
 }
 

@@ -1,10 +1,9 @@
-/** Files that are stored as blobs, from rules version 6. The transfers' code loads on demand. */
+/** Files that are stored as blobs. The transfers' code loads on demand. */
 
 import type { DownloadOptions } from '../lib/blobs/reader.ts';
 import { deleteUploads, uploadMarker } from '../lib/blobs/upload-names.ts';
 import type { OutgoingFile } from '../lib/blobs/upload-store.ts';
 import type { FileReference } from '../lib/chat/content.ts';
-import { BLOB_RULES } from '../lib/chat/source.ts';
 import { readSetting } from '../lib/storage/settings.ts';
 import type { Transfers } from './blobs/transfers.ts';
 import type { BlobUpload } from './blobs/upload.svelte.ts';
@@ -20,10 +19,6 @@ export class Blobs {
 
   constructor(chat: Chat) {
     this.#chat = chat;
-  }
-
-  get isSupported(): boolean {
-    return this.#chat.version >= BLOB_RULES;
   }
 
   #load(): Promise<Transfers> {

@@ -108,8 +108,13 @@ export class Chat {
   isNew = false;
   /** The user's name, or `null` before registration. */
   name = $state.raw<string | null>(null);
-  /** The chat's rules version. Version 1 supports only plain text messages. */
+  /** The chat's rules version, or 1 while it is unknown. */
   version = $state(1);
+  /** True while the chat has earlier rules. It can be read then, and messages wait on the device. */
+  isUpgrading = $state(false);
+  /** Resolves once the chat is no longer upgrading. */
+  upgraded: Promise<void> = Promise.resolve();
+  #endUpgrade = (): void => undefined;
   /** The user's most recently committed message in this visit, and how long the commit took. */
   agreed = $state.raw<{ room: string; index: number; tookMs: number; by: number; isFirst: boolean } | null>(null);
   readonly #statements: Statements;
@@ -163,6 +168,7 @@ export class Chat {
     this.sender = new ChatSender(client, cluster, {
       ...this.unconfirmed.senderOptions(),
       previousCluster: clusterBefore(clusterId),
+      isUpgrading: () => source.isUpgrading,
       onAgreed: (outcome, sending) => this.#agreed(outcome, sending),
     });
     this.#live = new Live(this, this.#statements, queryClient);
@@ -189,7 +195,7 @@ export class Chat {
    */
   static async openOffline(description: Json, committee: Committee, key: SigningKey, connected: Promise<unknown>): Promise<Chat> {
     const chat = new Chat(description, committee, key, false);
-    chat.version = chat.source.version;
+    chat.#followVersion();
     chat.#named(localStorage.getItem(chat.#nameSlot));
     await chat.rooms.restore();
     void chat.#live.survey();
@@ -279,8 +285,19 @@ export class Chat {
       () => true,
       () => false,
     );
-    this.version = this.source.version;
+    this.#followVersion();
     return isKnown;
+  }
+
+  #followVersion(): void {
+    const { version, isUpgrading } = this.source;
+    if (!isUpgrading) {
+      this.#endUpgrade();
+    } else if (!this.isUpgrading) {
+      this.upgraded = new Promise((resolve) => (this.#endUpgrade = resolve));
+    }
+    this.version = version;
+    this.isUpgrading = isUpgrading;
   }
 
   /** The user's name from before the demo was reset, or `''`. */
@@ -320,13 +337,12 @@ export class Chat {
     // it.
     void navigator.storage?.persist().catch(() => false);
     [this.invitationFlow.errorText, this.source.guest] = ['', null];
-    await this.learnVersion();
     await this.rooms.refresh();
     if (room !== null) {
       await this.rooms.learn(room);
     } else if (this.rooms.info(LOBBY) === undefined) {
       await this.sender.send({ kind: 'create-room', room: LOBBY, access: 'public' }).end;
-    } else if (this.version > 1) {
+    } else {
       await this.sender.send({ kind: 'join', room: LOBBY }).end;
     }
     this.rooms.enter(room ?? LOBBY);

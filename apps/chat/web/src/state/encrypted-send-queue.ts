@@ -4,6 +4,7 @@
  * of the client's queue. A removed member sees "Not sent", and gets no signed rejection.
  *
  * A text for a public room is queued only while the device is offline, so that it can be cancelled.
+ * While the chat is upgrading, every post is queued.
  */
 
 import type { QueuePolicy } from 'outvote-client/core';
@@ -46,6 +47,9 @@ export type Encryptor = {
 export type Connection = {
   /** Returns true if a text for this public room must wait on the device. */
   mustWait(room: string): boolean;
+  isUpgrading(): boolean;
+  /** Resolves once the chat is no longer upgrading. */
+  upgraded(): Promise<void>;
   isNotebook(room: string): boolean;
   /** Throws unless a replica responds. */
   check(): Promise<unknown>;
@@ -68,7 +72,7 @@ export function encryptingQueue(encryptor: Encryptor, connection?: Connection): 
       if (written && encryptor.mayBeEncrypted(written.room)) {
         return { lane: written.room, isUrgent: encryptor.isUrgent(written) };
       }
-      return written?.content[0] === 0 && connection?.mustWait(written.room)
+      return written && (connection?.isUpgrading() || (written.content[0] === 0 && connection?.mustWait(written.room)))
         ? { lane: PUBLIC + written.room, isUrgent: false }
         : null;
     },
@@ -78,6 +82,7 @@ export function encryptingQueue(encryptor: Encryptor, connection?: Connection): 
       !connection?.isNotebook(decodeWritten(prepared)?.room ?? '') && roomKeyOf(prepared) === roomKeyOf(earlier),
     dependsOn: (pending, lane) => connection?.precedes(pending, lane) === true,
     async prepare(payload, lane) {
+      await connection?.upgraded();
       const written = decodeWritten(payload);
       if (written === null) {
         throw new Error('only a later version of the app can send this message');

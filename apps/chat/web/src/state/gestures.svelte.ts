@@ -21,13 +21,13 @@ export class Gestures {
     this.#room = room;
   }
 
-  press({ pointerType, isPrimary, clientX, clientY, target }: PointerEvent, item: Item | undefined, hasAnswers: boolean): void {
+  press({ pointerType, isPrimary, clientX, clientY, target }: PointerEvent, item: Item | undefined): void {
     this.cancel();
     if (pointerType !== 'touch' || !isPrimary || item?.kind !== 'message') {
       return;
     }
     // Dragging an audio player's slider must not start a reply.
-    const mayAnswer = hasAnswers && !item.isDeleted && !(target instanceof HTMLInputElement);
+    const mayAnswer = !item.isDeleted && !(target instanceof HTMLInputElement);
     this.#on = { swipe: new Swipe(clientX, clientY), index: item.index, mayAnswer };
     const symbol = (target as Element).closest<HTMLElement>('[data-symbol]')?.dataset['symbol'];
     const line = { room: this.#room.name, index: item.index };

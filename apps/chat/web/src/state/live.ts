@@ -8,7 +8,7 @@ import { SharedStream } from 'outvote-client/browser';
 import type { Origin, QueryClient } from 'outvote-client/core';
 import { areEqual, count, field, formatJson, type Json, parseJson, textIn, toHex } from 'outvote-client/encoding';
 import { committeeIn } from 'outvote-client/verify';
-import { NEWEST_RULES } from '../lib/chat/source.ts';
+import { CURRENT_RULES } from '../lib/chat/source.ts';
 import { Events, type News, type ServerEvent } from '../lib/client/events.ts';
 import { scoped } from '../lib/storage/scope.ts';
 import type { Statements } from '../lib/status/statements.ts';
@@ -319,7 +319,7 @@ export class Live {
       void rooms.refresh();
     }
     // The rules version can change only with a new block.
-    if (source.version < NEWEST_RULES && this.#marks.rules < mark && this.#isDue('rules', RULES_MS)) {
+    if (source.version < CURRENT_RULES && this.#marks.rules < mark && this.#isDue('rules', RULES_MS)) {
       void this.#learnVersion(mark);
     }
     for (const id of this.#isIdle ? [] : cluster.witnesses) {

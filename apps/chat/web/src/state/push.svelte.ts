@@ -11,7 +11,6 @@ import { digest } from 'outvote-client/verify';
 import type { MessageAddress } from '../lib/chat/content.ts';
 import type { Operation, PushRecord } from '../lib/chat/operations.ts';
 import { isProvisional } from '../lib/chat/order.ts';
-import { WITHDRAWAL_RULES } from '../lib/chat/withdrawal.ts';
 import { LEVELS } from '../lib/notifications/preferences.ts';
 import { isWatched } from '../lib/notifications/show.ts';
 import { fetchPushReports, sendSeen, sendSeenUnconfirmed } from '../lib/push/seen.ts';
@@ -189,7 +188,7 @@ export class Push {
   acknowledgeUnconfirmed(withdrawal: number): void {
     const isFocused = isWatched() && this.#isActive;
     const seen = `${withdrawal} ${isFocused}`;
-    if ((this.isOn || isFocused) && this.#chat.version >= WITHDRAWAL_RULES && seen !== this.#acknowledgedUnconfirmed) {
+    if ((this.isOn || isFocused) && seen !== this.#acknowledgedUnconfirmed) {
       this.#acknowledgedUnconfirmed = seen;
       sendSeenUnconfirmed(this.#chat, withdrawal, isFocused).catch(() => undefined);
     }

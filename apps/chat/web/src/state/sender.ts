@@ -19,12 +19,16 @@ const RECEIPT_ATTEMPTS = 4;
 /** After these rejections the room is no longer listed, so nothing in it could be dismissed. */
 const LOST_ROOM = ['not-a-member', 'no-such-room'];
 
+const UPGRADING = 'this chat is upgrading. Try again when its machines have finished';
+
 export type SenderSettings = Pick<
   SenderOptions<OutgoingRequest>,
   'key' | 'queue' | 'previousCluster' | 'onAgreed' | 'handOver' | 'transport'
 > & {
   /** Returns the index of a message that the room already shows. */
   indexOf?(request: OutgoingRequest): number | undefined;
+  /** Returns true while the chat's rules are too old for this web app's operations. */
+  isUpgrading?(): boolean;
 };
 
 export class ChatSender {
@@ -82,6 +86,10 @@ export class ChatSender {
    */
   send(operation: Operation, after: number | null = null, author: Signer | null = null): OutgoingRequest {
     const request = new OutgoingRequest(encodeOperation(operation), after);
+    // A post waits in the queue instead, which keeps it until the upgrade has ended.
+    if (this.#options.isUpgrading?.() === true && decodeWritten(request.payload) === null) {
+      return this.#sender.refuse(request, UPGRADING);
+    }
     return isPart('room' in operation ? operation.room : 'name' in operation ? operation.name : '')
       ? this.#sender.refuse(request, 'this looks like part of an invitation link. Enter a name instead')
       : this.#sender.send(request, author);

@@ -1,9 +1,5 @@
-/**
- * A file in the composer. In a chat with blobs it is only prepared here, and `chat.blobs` uploads
- * it once the user sends it. In an older chat, its chunks are sent while the user is still writing.
- */
+/** A file in the composer. It is only prepared here, and `chat.blobs` uploads it once it is sent. */
 
-import type { Ready } from '../lib/media/files.ts';
 import type { PreparedBlob } from '../lib/media/prepare.ts';
 import type { Recording } from '../lib/media/voice.ts';
 import type { Chat } from './chat.svelte.ts';
@@ -20,9 +16,7 @@ export class Upload {
    */
   text = '';
   reply: number | null = null;
-  ready = $state.raw<Ready | null>(null);
   blob = $state.raw<PreparedBlob | null>(null);
-  sent = $state(0);
   errorText = $state('');
   /**
    * True while the upload waits for the user's confirmation, because the file may contain location
@@ -36,12 +30,11 @@ export class Upload {
   /**
    * Resolves once the message can be sent, or with `null` if the upload failed or was stopped.
    */
-  readonly done: Promise<Ready | PreparedBlob | null>;
+  readonly done: Promise<PreparedBlob | null>;
 
-  constructor(chat: Chat, room: string, file: File, recording?: Recording) {
+  constructor(chat: Chat, file: File, recording?: Recording) {
     [this.name, this.type] = [file.name, file.type];
-    const done = chat.blobs.isSupported ? this.#prepareBlob(chat, file, recording) : this.#uploadPieces(chat, room, file);
-    this.done = done.catch((error: unknown) => this.fail(error));
+    this.done = this.#prepareBlob(chat, file, recording).catch((error: unknown) => this.fail(error));
   }
 
   fail(error: unknown): null {
@@ -80,11 +73,5 @@ export class Upload {
     this.blob = await (await loadPreparation()).prepareBlob(file, recording);
     await this.#askAboutLocation(this.blob);
     return this.isStopped ? null : this.blob;
-  }
-
-  async #uploadPieces(chat: Chat, room: string, file: File): Promise<Ready | null> {
-    const plain = await (await loadPreparation()).prepare(file);
-    await this.#askAboutLocation(plain);
-    return (await import('../components/lazy.ts').catch(notLoaded)).uploadPieces(chat, room, this, plain);
   }
 }

@@ -4,7 +4,6 @@
  */
 
 import { isWebKit } from '../lib/browser/engine.ts';
-import { WITHDRAWAL_RULES } from '../lib/chat/withdrawal.ts';
 import { Announced } from '../lib/notifications/announced.ts';
 import { sendSeen, sendSeenUnconfirmed } from '../lib/push/seen.ts';
 import { laterOf, type SharedState } from '../lib/push/shared-state.ts';
@@ -56,8 +55,7 @@ export function handlePush(registration: ServiceWorkerRegistration): Promise<voi
 async function acknowledgeUnconfirmed(session: Session, { unconfirmed }: Unread): Promise<void> {
   const last = unconfirmed.at(-1);
   if (last !== undefined) {
-    await session.source.learnVersion();
-    await (session.source.version >= WITHDRAWAL_RULES ? sendSeenUnconfirmed(session, last.withdrawal, false) : undefined);
+    await sendSeenUnconfirmed(session, last.withdrawal, false);
   }
 }
 

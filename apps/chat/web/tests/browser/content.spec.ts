@@ -1,6 +1,5 @@
 /**
- * What people do beside writing: answers, reactions, other texts, deletion, pictures, and letters
- * to one person.
+ * What people do beside writing: answers, reactions, other texts, deletion and pictures.
  */
 
 import { type Browser, expect, type Page, test } from '@playwright/test';
@@ -12,11 +11,11 @@ import {
   act,
   closePages,
   composer,
+  createRoom,
   expectNoProblems,
   lines,
   openPage,
   post,
-  register,
   search,
   texts,
   title,
@@ -30,7 +29,7 @@ let other: Page;
 async function visitor(browser: Browser, replica: number, name: string): Promise<Page> {
   const page = await (await browser.newContext()).newPage();
   await openPage(page, gateways.url(replica));
-  await register(page, name);
+  await gateways.register(page, name);
   return page;
 }
 
@@ -40,7 +39,7 @@ test.beforeEach(async ({ page, browser }) => {
   gateways.clockUs = BigInt(Date.now()) * 1_000n;
   await gateways.start();
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   other = await visitor(browser, 1, 'grace');
 });
 
@@ -183,16 +182,13 @@ test('typing @ suggests a name, and the mentioned user is notified', async ({ pa
   await expect(page.getByRole('option', { name: 'grace' })).toBeVisible();
   await page.keyboard.press('Enter');
   await expect(composer(page)).toHaveValue('ask @grace ');
-  await other.getByRole('button', { name: 'New room' }).click();
-  await other.getByLabel('Name', { exact: true }).fill('attic');
-  await other.getByRole('button', { name: 'Create room' }).click();
-  await expect(title(other)).toHaveText('attic');
+  await createRoom(other, 'attic');
   await page.keyboard.press('Enter');
   await expect(other.locator('.room-row', { hasText: 'Lobby' })).toContainText('You are mentioned');
   await expect(lines(page, 'ask').locator('.at')).toHaveText('@grace');
 });
 
-test('a picture is scaled, sent in pieces, and seen by all; a file is saved', async ({ page }) => {
+test('a picture is seen by all in a smaller size; a file is saved', async ({ page }) => {
   const png = await page.evaluate(async () => {
     const canvas = document.createElement('canvas');
     [canvas.width, canvas.height] = [2_400, 1_200];
@@ -211,7 +207,7 @@ test('a picture is scaled, sent in pieces, and seen by all; a file is saved', as
   await composer(page).fill('this is the one');
   await composer(page).press('Enter');
   await expect(waiting(page)).toHaveCount(0);
-  const picture = lines(other, 'this is the one').getByRole('button', { name: 'Open the picture: wall.webp' });
+  const picture = lines(other, 'this is the one').getByRole('button', { name: 'Open the picture: wall.png' });
   await expect(picture.locator('img')).toBeVisible();
   expect(await picture.locator('img').evaluate((image: HTMLImageElement) => image.naturalWidth)).toBe(1_960);
   await picture.click();
@@ -221,15 +217,11 @@ test('a picture is scaled, sent in pieces, and seen by all; a file is saved', as
   await composer(page).press('Enter');
   const [download] = await Promise.all([
     other.waitForEvent('download'),
-    lines(other, 'notes.txt').getByRole('button').first().click(),
+    lines(other, 'notes.txt')
+      .getByRole('button', { name: /Download/ })
+      .click(),
   ]);
   expect(download.suggestedFilename()).toBe('notes.txt');
-  await chooser.setInputFiles({ name: 'large.bin', mimeType: 'application/octet-stream', buffer: Buffer.alloc(1_100_000) });
-  await expect(page.locator('.tray')).toContainText('Not sent: the file is too large (1.1 MB)');
-  await composer(page).fill('it is too large');
-  await composer(page).press('Enter');
-  await expect(lines(other, 'it is too large')).toBeVisible();
-  await page.getByRole('button', { name: 'Do not send large.bin' }).click();
   // Several leave at once, and nobody waits for them to write on.
   const notes = ['one.txt', 'two.txt'].map((name) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(name) }));
   await chooser.setInputFiles(notes);
@@ -245,12 +237,11 @@ test('a caption survives a reload during its file’s upload', async ({ page }) 
   await page.locator('input[type=file]').setInputFiles({ name: 'wall.txt', mimeType: 'text/plain', buffer: Buffer.from('high') });
   await composer(page).fill('this one');
   await composer(page).press('Enter');
-  await expect(page.locator('li[data-state=leaving]')).toContainText('this one');
+  await expect(page.locator('li[data-state=waiting]')).toContainText('this one');
   await expect(composer(page)).toHaveValue('');
   await page.reload();
-  await expect(composer(page)).toHaveValue('this one');
+  await expect(waiting(page)).toContainText('this one');
   await page.unroute(/submit|unconfirmed/);
-  await composer(page).press('Enter');
   await expect(lines(other, 'this one').locator('.quote')).toContainText('which wall?');
   await page.reload();
   await expect(texts(page)).toHaveText(['which wall?', 'this one']);
@@ -259,9 +250,7 @@ test('a caption survives a reload during its file’s upload', async ({ page }) 
 
 test('the Stage and the details stay open when the room changes, and Back leads to the room before', async ({ page }) => {
   await post(other, 'hello');
-  await other.getByRole('button', { name: 'New room' }).click();
-  await other.getByLabel('Name', { exact: true }).fill('attic');
-  await other.getByRole('button', { name: 'Create room' }).click();
+  await createRoom(other, 'attic');
   await title(other).click();
   await expect(other.locator('.panel')).toContainText('attic');
   await other.locator('.room-row', { hasText: 'Lobby' }).click();
@@ -270,41 +259,6 @@ test('the Stage and the details stay open when the room changes, and Back leads 
   await expect(other.locator('.panel')).toHaveCount(0);
   await other.goBack();
   await expect(title(other)).toHaveText('attic');
-  await expect(page.locator('.room-row')).toHaveCount(1);
-});
-
-test('only its sender and its recipient can read a direct message', async ({ page }) => {
-  await post(other, 'hello');
-  await expect(lines(page, 'hello')).toBeVisible();
-  await search(page, 'grace');
-  await page.getByRole('option', { name: 'Write a message' }).click();
-  await expect(title(page)).toHaveText('grace');
-  await expect(page.locator('main .bar')).toContainText('Only the two of you');
-  await expect(page.locator('.empty')).toContainText('Say hello to grace.');
-  await gateways.act(new Uint8Array(32).fill(7), { kind: 'register', name: 'greta' });
-  await gateways.act(new Uint8Array(32).fill(7), { kind: 'post', room: 'lobby', text: 'I am an outsider' });
-  await page.locator('.room-row', { hasText: 'Lobby' }).click();
-  await composer(page).pressSequentially('@gr');
-  await expect(page.getByRole('option')).toHaveText(['grace', 'greta']);
-  await composer(page).clear();
-  await page.goBack();
-  await expect(title(page)).toHaveText('grace');
-  await composer(page).pressSequentially('@gr');
-  await expect(page.getByRole('option')).toHaveText(['grace']);
-  await post(page, 'between us');
-  await expect(other.locator('.room-row', { hasText: 'ada' }).locator('p')).toHaveText('between us');
-  await other.locator('.room-row', { hasText: 'ada' }).click();
-  await expect(lines(other, 'between us')).toBeVisible();
-  // Whoever wrote a message is met by their name there, too.
-  await page.locator('.room-row', { hasText: 'Lobby' }).click();
-  await lines(page, 'hello').getByRole('button', { name: 'grace' }).click();
-  await page.getByRole('dialog', { name: 'grace' }).getByRole('button', { name: 'Write to grace' }).click();
-  await expect(texts(page)).toHaveText(['between us']);
-  // The room list has a button for it.
-  await page.locator('.room-row', { hasText: 'Lobby' }).click();
-  await page.getByRole('button', { name: 'Direct message' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'grace' }).click();
-  await expect(texts(page)).toHaveText(['between us']);
 });
 
 // Faults: F-W11
@@ -318,11 +272,11 @@ test('people whose names look alike are told apart, and a new one is offered ano
   await expect(lines(other, 'here is ada').locator('.by b')).toHaveText(/^ada · [0-9a-f]{4}$/);
   const late = await (await browser.newContext()).newPage();
   await openPage(late, gateways.url(2));
+  await gateways.invite(late);
   await late.getByRole('textbox', { name: 'Your name' }).fill('  Gr\u0430ce ');
   await late.keyboard.press('Enter');
   await expect(late.locator('.answer')).toContainText('The name grace is taken. Is that you?');
-  await late.getByRole('button', { name: 'Yes, that is me' }).click();
-  await expect(late.locator('.answer').getByRole('link')).toHaveCount(3);
+  await expect(late.getByRole('button', { name: 'Yes, that is me' })).toBeVisible();
   await late.getByRole('button', { name: 'grace2' }).click();
   await expect(title(late)).toHaveText('Lobby');
 });

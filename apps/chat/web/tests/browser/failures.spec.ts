@@ -13,7 +13,6 @@ import {
   openPage,
   openRoom,
   post,
-  register,
   texts,
   title,
   waiting,
@@ -50,11 +49,11 @@ function holdAnswers(): () => void {
 
 test('the web app reports that its replica died, uses another one, and returns later', async ({ page, browser }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await post(page, 'before');
   const other = await (await browser.newContext()).newPage();
   await openPage(other, gateways.url(2));
-  await register(other, 'grace');
+  await gateways.register(other, 'grace');
   await openRoom(other, 'lobby');
   await gateways.stopOne(0);
   await post(page, 'after');
@@ -74,7 +73,7 @@ test('the web app reports that its replica died, uses another one, and returns l
 
 test('a device that was offline blames no machine, even if its stream returns through another one', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   const machines = await openMachines(page);
   const said = await page.evaluateHandle(() => {
     const said = new Set<string>();
@@ -100,12 +99,12 @@ test('the web app starts even if its replica responds slowly', async ({ page }) 
   const late = () => new Promise((resolve) => setTimeout(resolve, 6_000));
   await page.route('**/api/v1/cluster', (route) => late().then(() => route.continue()), { times: 1 });
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
 });
 
 test('a replica that answers nothing while the page opens is not waited for', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await post(page, 'before');
   // Without an end to patience, whoever waits for replica 0 waits for ever.
   await page.addInitScript(() => {
@@ -120,7 +119,7 @@ test('a replica that answers nothing while the page opens is not waited for', as
 
 test('a message appears at once, and keeps its position when it is committed', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await expect(page.locator('.log')).toContainText('Nobody has written here yet.');
   const letGo = holdAnswers();
   for (const lie of gateways.lies) {
@@ -139,7 +138,7 @@ test('a message appears at once, and keeps its position when it is committed', a
 
 test('a message that arrives before its receipt is shown only once', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await expect(page.locator('.log')).toContainText('Nobody has written here yet.');
   const letGo = holdAnswers();
   await write(page, 'said once');
@@ -154,7 +153,7 @@ test('a message that arrives before its receipt is shown only once', async ({ pa
 // Faults: F-K04
 test('a message written while no replica responds is pending, is retried, and appears once', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await gateways.stop();
   await write(page, 'anybody there?');
   await expect(page.locator('li[data-state=pending]')).toContainText('Will be sent when you are back online');
@@ -167,7 +166,7 @@ test('a message written while no replica responds is pending, is retried, and ap
 
 test('a pending message survives its tab, and the next visit resends the same bytes', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   for (const lie of gateways.lies) {
     // Agreed, and the answer is lost on its way back.
     lie.submit = () => '{"outcome":"pending"}';
@@ -191,7 +190,7 @@ test('a pending message survives its tab, and the next visit resends the same by
 
 test('a late response to an old request does not load all later messages', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   const letGo = holdAnswers();
   await write(page, 'long ago');
   await expect(lines(page)).toHaveCount(1);
@@ -212,12 +211,13 @@ test('a late response to an old request does not load all later messages', async
 
 test('once a pending request is committed, its room opens or its message appears once', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   for (const lie of gateways.lies) {
     lie.submit = () => '{"outcome":"pending"}';
   }
   await page.getByRole('button', { name: 'New room' }).click();
   await page.getByLabel('Name', { exact: true }).fill('attic');
+  await page.getByRole('radio', { name: 'Everybody here' }).check();
   await page.getByRole('button', { name: 'Create room' }).click();
   await expect(page.getByRole('button', { name: 'Create room' })).toBeDisabled();
   await expectUnanswered(page, 1);
@@ -244,7 +244,7 @@ test('while one replica delays the startup, each request is sent once to each re
     }
   });
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   const letGo = holdAnswers();
   await write(page, 'hello');
   await expect(lines(page, 'hello')).toBeVisible();
@@ -258,7 +258,7 @@ test('while one replica delays the startup, each request is sent once to each re
 test('two tabs share one key and never one nonce', async ({ context }) => {
   const [one, two] = [await context.newPage(), await context.newPage()];
   await openPage(one, gateways.url(0));
-  await register(one, 'ada');
+  await gateways.register(one, 'ada');
   await openPage(two, gateways.url(0));
   await expect(two.getByRole('button', { name: 'Your profile, ada' })).toBeVisible();
   await openRoom(two, 'lobby');
@@ -282,13 +282,13 @@ test('two tabs share one key and never one nonce', async ({ context }) => {
 test('eight tabs all receive new messages, also after the tab that held the stream is closed', async ({ context, browser }) => {
   const other = await (await browser.newContext()).newPage();
   await openPage(other, gateways.url(1));
-  await register(other, 'grace');
+  await gateways.register(other, 'grace');
   const tabs: Page[] = [];
   for (let at = 0; at < 8; at += 1) {
     const tab = await context.newPage();
     await openPage(tab, gateways.url(0));
     if (at === 0) {
-      await register(tab, 'ada');
+      await gateways.register(tab, 'ada');
     }
     await expect(tab.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
     tabs.push(tab);
@@ -308,7 +308,7 @@ test('eight tabs all receive new messages, also after the tab that held the stre
 async function twoTabs(context: BrowserContext): Promise<[Page, Page]> {
   const [one, two] = [await context.newPage(), await context.newPage()];
   await openPage(one, gateways.url(0));
-  await register(one, 'ada');
+  await gateways.register(one, 'ada');
   await openPage(two, gateways.url(0));
   await openRoom(two, 'lobby');
   // A starting tab submits all stored requests, including the other tab's. Its own message waits
@@ -361,7 +361,7 @@ test('a message that may have left the device keeps its nonce when it is deleted
 test('neither a proof nor the first room waits for a silent replica', async ({ page, browser }) => {
   const other = await (await browser.newContext()).newPage();
   await openPage(other, gateways.url(1));
-  await register(other, 'grace');
+  await gateways.register(other, 'grace');
   await post(other, 'hello');
   // Without an end to patience, whoever waits for replica 3 waits for ever.
   await page.addInitScript(() => {
@@ -372,7 +372,7 @@ test('neither a proof nor the first room waits for a silent replica', async ({ p
     () => undefined,
   );
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
 });
 
@@ -384,10 +384,10 @@ test('a hung replica is abandoned within two seconds and is not called honest, a
   const date = new Date();
   await page.clock.setFixedTime(date);
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   const other = await (await browser.newContext()).newPage();
   await openPage(other, gateways.url(1));
-  await register(other, 'grace');
+  await gateways.register(other, 'grace');
   await post(page, 'before');
   await expect(page.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
   const words = await page.evaluateHandle(() => {

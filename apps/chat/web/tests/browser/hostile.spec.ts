@@ -16,7 +16,6 @@ import {
   openMachines,
   openPage,
   post,
-  register,
   texts,
   waiting,
   write,
@@ -40,7 +39,7 @@ test.afterEach(async ({ browser }) => {
 /** Somebody called ada, in the lobby. */
 async function ada(page: Page): Promise<void> {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
 }
 
 const checked = (page: Page) => page.locator('.m[data-check=checked]');
@@ -57,17 +56,14 @@ async function expectNobodyCaught(page: Page): Promise<void> {
   await expect(machines).not.toContainText('Caught');
 }
 
-for (const version of [1, 2]) {
-  test(`gateways that tell the truth are believed, under the rules of version ${version}`, async ({ page }) => {
-    gateways.version = version;
-    await ada(page);
-    await post(page, 'hello');
-    await expect(checked(page)).toHaveCount(1);
-    await page.getByRole('button', { name: 'Sent' }).click();
-    await expect(page.getByRole('dialog')).toContainText('Three machines signed');
-    await expect(page.locator('[data-vote=signed]')).toHaveText([/Machine 1/, /Machine 2/, /Machine 3/]);
-  });
-}
+test('gateways that tell the truth are believed', async ({ page }) => {
+  await ada(page);
+  await post(page, 'hello');
+  await expect(checked(page)).toHaveCount(1);
+  await page.getByRole('button', { name: 'Sent' }).click();
+  await expect(page.getByRole('dialog')).toContainText('Three machines signed');
+  await expect(page.locator('[data-vote=signed]')).toHaveText([/Machine 1/, /Machine 2/, /Machine 3/]);
+});
 
 // Faults: F-R20
 test('a forged receipt for a message of one’s own is not believed', async ({ page }) => {
@@ -206,7 +202,7 @@ test('a different committee at a known address raises an alarm, and nothing is s
   // If one replica takes its time, the others are asked the same.
   expect(new Set(asked.filter((path) => path.startsWith('/api/')))).toEqual(new Set(['/api/v1/cluster']));
   await page.getByRole('button', { name: 'Trust these machines' }).click();
-  await expect(page.getByRole('textbox', { name: 'Your name' })).toBeVisible();
+  await expect(page.getByRole('heading', { name: 'This chat is by invitation' })).toBeVisible();
 });
 
 test('an open web app also asks about the new committee when its demo is reset', async ({ page }) => {
@@ -216,7 +212,7 @@ test('an open web app also asks about the new committee when its demo is reset',
   await gateways.start();
   await expect(page.getByRole('alert')).toContainText('This chat’s identity has changed');
   await page.getByRole('button', { name: 'Trust these machines' }).click();
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
 });
 
 test('a replica whose description contradicts its committee is not used', async ({ page }) => {

@@ -6,7 +6,7 @@ import { toHex } from 'outvote-client/encoding';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import { closePages, expectNoProblems, lines, openPage, post, register, title, write } from '../support/page.ts';
+import { closePages, expectNoProblems, lines, openPage, post, title, write } from '../support/page.ts';
 
 let gateways: Gateways;
 
@@ -30,7 +30,7 @@ test('registering asks the browser for persistent storage', async ({ page }) => 
   });
   await openPage(page, gateways.url(0));
   await expect(page.locator('html[data-asked]')).toHaveCount(0);
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await expect(page.locator('html[data-asked]')).toHaveCount(1);
 });
 
@@ -62,7 +62,7 @@ const keptKeys = (page: Page) =>
 // Faults: F-W13
 test('the secret key cannot be read out by any script', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   expect(await keptKeys(page)).toEqual([['webcrypto', false, 'refused']]);
 });
 
@@ -82,7 +82,7 @@ for (const [what, lose] of [
       } as typeof put;
     }, lose() !== null);
     await openPage(page, gateways.url(0));
-    await register(page, 'ada');
+    await gateways.register(page, 'ada');
     await post(page, 'hello');
     expect(await keptKeys(page)).toEqual([['secret', undefined, undefined]]);
     await page.reload();
@@ -106,7 +106,7 @@ test('a user who returns to an earlier demo has the same account there', async (
     await openPage(page, gateways.url(0));
   };
   await visit(first);
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await visit(second);
   await expect(page.locator('.invited')).toHaveText('The demo was reset, and the chat is empty. Pick your name again.');
   await visit(first);
@@ -136,14 +136,14 @@ test('a window without storage shows a warning, and the chat works while it is o
   await expect(page.locator('.hello')).toContainText(
     'This window cannot store anything, so you lose your account when you close it.',
   );
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await write(page, 'hello');
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
 });
 
 test('a temporarily unreadable key is kept, and restores the account later', async ({ page }) => {
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   // Safari has this while it cannot reach the key with which it wraps the others.
   await page.addInitScript(() => {
     if (location.search === '?locked') {
@@ -152,7 +152,7 @@ test('a temporarily unreadable key is kept, and restores the account later', asy
   });
   await page.goto(`${gateways.url(0)}/?locked`);
   await expect(page.locator('.hint')).toContainText('this browser cannot read your key now');
-  await register(page, 'meanwhile');
+  await gateways.register(page, 'meanwhile');
   await page.goto(`${gateways.url(0)}/#lobby`);
   await expect(page.getByRole('button', { name: 'Your profile, ada' })).toBeVisible();
   await post(page, 'still me');
@@ -169,7 +169,7 @@ test('a browser that lost its database says whose key it lost', async ({ page })
     };
   });
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   const durabilities = await page.evaluate(() => Object.keys(localStorage).filter((name) => name.startsWith('durability')));
   expect(durabilities).toEqual(['durability strict']);
   await page.goto('about:blank');
@@ -188,7 +188,7 @@ test('a database that the browser closed during sleep is opened again', async ({
     };
   });
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   for (const text of ['good night', 'good morning']) {
     await page.evaluate(() => dispatchEvent(new Event('sleep')));
     await post(page, text);
@@ -221,7 +221,7 @@ test('the database is shared with open tabs of released versions, and of version
     );
   await openReleased();
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await post(page, 'hello');
   expect(await page.evaluate((name) => localStorage.getItem(name), `outvote.name.${cluster}.${toHex(key.publicKey)}`)).toBe(
     'ada',

@@ -14,7 +14,7 @@ test.beforeEach(async ({ page }) => {
   gateways = new Gateways(makeCluster('pictures'));
   await gateways.start();
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
 });
 
 test.afterEach(async ({ browser }) => {
@@ -56,7 +56,7 @@ async function saved(page: Page): Promise<{ name: string; bytes: Buffer; size: n
   return { name: download.suggestedFilename(), bytes: readFileSync(await download.path()), size };
 }
 
-test('a photo is sent upright and without its location in each browser, and animations are preserved', async ({ page }) => {
+test('a photo is sent upright and without its location, and animations are preserved', async ({ page }) => {
   const original = await photo(page);
   const sent = async (name: string) => {
     await open(page, name, original);
@@ -64,29 +64,16 @@ test('a photo is sent upright and without its location in each browser, and anim
     expect([bytes.includes(PLACE), size]).toEqual([false, [400, 600]]);
     return [called, bytes.includes('Exif')];
   };
-  expect(await sent('chrome.jpg')).toEqual(['chrome.webp', false]);
+  // The pixels are kept, with the note on which side is up.
+  expect(await sent('camera.heic')).toEqual(['camera.jpg', true]);
   await open(page, 'blinking.png', gif(2, PLACE));
   expect(await saved(page)).toEqual({ name: 'blinking.gif', bytes: gif(2), size: [1, 1] });
-  // Safari writes PNG where WebP is asked for.
-  await page.evaluate(() => {
-    const { toBlob } = HTMLCanvasElement.prototype;
-    HTMLCanvasElement.prototype.toBlob = function (take, media, quality) {
-      toBlob.call(this, take, media?.replace('webp', 'png'), quality);
-    };
-  });
-  expect(await sent('safari.heic')).toEqual(['safari.jpg', false]);
-  // Firefox that hides what it is gives back other pixels. The file's own are sent, and its note
-  // on which side is up.
-  await page.evaluate(() => {
-    CanvasRenderingContext2D.prototype.getImageData = (_x, _y, width, height) => new ImageData(width, height);
-  });
-  expect(await sent('firefox.jpg')).toEqual(['firefox.jpg', true]);
 });
 
 test('no part of a photo that may contain its location is sent before the user agrees', async ({ page }) => {
-  const submitted: string[] = [];
-  page.on('request', (request) => submitted.push(request.postData() ?? ''));
-  const hasLeft = () => submitted.some((body) => body.includes(Buffer.from(PLACE).toString('hex')));
+  const submitted: Buffer[] = [];
+  page.on('request', (request) => submitted.push(request.postDataBuffer() ?? Buffer.alloc(0)));
+  const hasLeft = () => submitted.some((body) => body.includes(PLACE));
   await add(page, 'IMG_0042.HEIC', HEIC);
   await expect(page.getByRole('alert')).toContainText('the picture may contain the location where it was taken');
   await composer(page).fill('words alone');

@@ -14,7 +14,6 @@ import {
   openPage,
   openRoom,
   post,
-  register,
   search,
   texts,
   title,
@@ -27,7 +26,7 @@ test.beforeEach(async ({ page }) => {
   gateways = new Gateways(makeCluster('reading'));
   await gateways.start();
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await createRoom(page, 'attic');
   await openRoom(page, 'lobby');
 });
@@ -42,7 +41,7 @@ test.afterEach(async ({ browser }) => {
 async function visitor(browser: Browser, room: string): Promise<Page> {
   const page = await (await browser.newContext()).newPage();
   await openPage(page, `${gateways.url(1)}/#${room}`);
-  await register(page, 'grace');
+  await gateways.register(page, 'grace');
   await expect(title(page)).toHaveText(room, { ignoreCase: true });
   return page;
 }
@@ -199,9 +198,7 @@ test('messages load despite many edits and reactions, before and while the web a
   await expect(latest).toBeInViewport();
 });
 
-test('a room whose name looks like a relative path opens under rules version 1, too', async ({ page }) => {
-  gateways.version = 1;
-  await page.reload();
+test('a room whose name looks like a relative path opens', async ({ page }) => {
   for (const name of ['.', '..']) {
     await createRoom(page, name);
     await post(page, `in ${name}`);

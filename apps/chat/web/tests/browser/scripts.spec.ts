@@ -6,7 +6,7 @@ import { beginning } from '../../src/lib/chat/text.ts';
 import { escapeName } from '../../src/lib/text/escape.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways, type Shown } from '../support/gateway.ts';
-import { closePages, expectNoProblems, openMachines, openPage, openRoom, register, title } from '../support/page.ts';
+import { closePages, expectNoProblems, openMachines, openPage, openRoom, title } from '../support/page.ts';
 import { payloads, plainPayloads } from '../support/payloads.ts';
 
 /** Messages that one page shows at once. */
@@ -154,7 +154,7 @@ for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
       document.addEventListener('DOMContentLoaded', () => (document.documentElement.style.opacity = '0'));
     });
     await openPage(page, gateways.url(0));
-    await register(page, 'ada');
+    await gateways.register(page, 'ada');
     for (let start = part * BATCH; start < all.length; start += PARTS * BATCH) {
       // The policy is the second line of defence: without it the first one stands alone.
       gateways.hasPolicy = (start / BATCH / PARTS) % 2 < 1;
@@ -170,7 +170,7 @@ test('payloads in the address run nothing', async ({ page }) => {
   gateways.hasPolicy = false;
   await watch(page);
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   let openTitle = 'Lobby';
   for (const payload of payloads().filter((_, at) => at % 997 === 0)) {
     await page.goto('about:blank');
@@ -190,7 +190,7 @@ test('payloads in typed text run nothing', async ({ page }) => {
   gateways.hasPolicy = false;
   await watch(page);
   await page.goto(`${gateways.url(0)}/#%E0%A4%A<script>hit(1)</script>`);
-  await register(page, '<img src=x onerror=hit(1)>');
+  await gateways.register(page, '<img src=x onerror=hit(1)>');
   for (const payload of plainPayloads().filter((payload) => payload.length <= 64)) {
     await openRoom(page, payload);
   }
@@ -209,7 +209,7 @@ test('payloads in a replica’s status run nothing', async ({ page }) => {
     };
   }
   await openPage(page, gateways.url(0));
-  await register(page, 'ada');
+  await gateways.register(page, 'ada');
   await expect(page.locator('main')).toContainText('<svg onload=hit(1)>');
   // Of a member's free text nothing is shown at all.
   await expect((await openMachines(page)).locator('[data-facts="0"]')).toHaveText(/^view \d+, up to date, unknown\s*$/);

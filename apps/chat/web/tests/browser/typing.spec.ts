@@ -5,25 +5,14 @@ import { makeCluster } from 'outvote-client/test-support/cluster';
 import { complaints } from '../support/axe.ts';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import {
-  closePages,
-  composer,
-  expectNoProblems,
-  forgetProblems,
-  lines,
-  openPage,
-  post,
-  register,
-  search,
-  texts,
-} from '../support/page.ts';
+import { closePages, composer, expectNoProblems, forgetProblems, lines, openPage, post, search, texts } from '../support/page.ts';
 
 let gateways: Gateways;
 
 async function join(browser: Browser, name: string): Promise<void> {
   const page = await (await browser.newContext()).newPage();
   await openPage(page, gateways.url(1));
-  await register(page, name);
+  await gateways.register(page, name);
   await page.close();
 }
 
@@ -57,7 +46,7 @@ test.beforeEach(async ({ page }) => {
   gateways.clockUs = BigInt(Date.now()) * 1_000n;
   await gateways.start();
   await openPage(page, gateways.url(0));
-  await register(page, 'Mia');
+  await gateways.register(page, 'Mia');
 });
 
 test.afterEach(async ({ browser }) => {

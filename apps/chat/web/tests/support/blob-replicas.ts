@@ -6,7 +6,7 @@ import { bytesOf, concat, toHex, Writer } from 'outvote-client/encoding';
 import { approvalStatement, decodeManifest, TIMING } from 'outvote-client/test-support/protocol';
 import { digest, Kind } from 'outvote-client/verify';
 import { BlobLayout } from '../../src/lib/blobs/layout.ts';
-import { makeCluster, sign } from 'outvote-client/test-support/cluster';
+import { makeCluster, sign, type TestCluster } from 'outvote-client/test-support/cluster';
 
 export type Lie =
   | 'offline'
@@ -35,10 +35,10 @@ export const manifestOf = (chunks: readonly Uint8Array[]) =>
   encodeManifest({ size: chunks.reduce((sum, { length }) => sum + length, 0), digests: chunks.map((chunk) => digest(chunk)) });
 
 export class BlobReplicas {
-  readonly cluster = makeCluster('blobs');
+  readonly cluster: TestCluster;
   /** The lies, by replica. */
   lies: Partial<Record<number, Lie>> = {};
-  /** Whether the status offers pieces. Otherwise, chunks arrive whole and in order. */
+  /** Whether pieces are accepted. Otherwise the client has to send each chunk whole. */
   acceptsPieces = false;
   /** The beginnings of the chunks that arrive in pieces, by replica, blob and chunk. */
   readonly partial = new Map<string, Uint8Array>();
@@ -51,6 +51,10 @@ export class BlobReplicas {
   /** The manifests and chunks, which replicas copy from each other at once. */
   readonly #stored = new Map<string, Uint8Array>();
 
+  constructor(cluster = makeCluster('blobs')) {
+    this.cluster = cluster;
+  }
+
   /** Only lies cause waiting, and honest replicas ignore the short timeouts. */
   client(timing: Partial<typeof TIMING> = {}): BlobClient {
     const replicas = new Replicas([0, 1, 2, 3].map((id) => ({ id, url: `http://replica-${id}.test` })));
@@ -59,7 +63,7 @@ export class BlobReplicas {
       replicas,
       async (id) => id,
       short,
-      (url, init) => this.#respond(url, init),
+      (url, init) => this.respond(url, init),
     );
   }
 
@@ -76,9 +80,12 @@ export class BlobReplicas {
     return concat(body, bytesOf(sign(this.cluster, Kind.Approval, signer, digest(body)).signature));
   }
 
-  async #respond(url: string, { method = 'GET', body, headers, signal }: RequestInit): Promise<Response> {
+  async respond(url: string, { method = 'GET', body, headers, signal }: RequestInit): Promise<Response> {
     const [, replica = '', id = '', part = ''] = /replica-(\d)\.test\/api\/v1\/blobs\/(\w+)\/(\w+)$/.exec(url) ?? [];
     const lie = this.lies[Number(replica)];
+    if (part === 'pieces' && !this.acceptsPieces) {
+      return new Response('{}', { status: 409 });
+    }
     this.requests.push(`${replica} ${method} ${part}`);
     this.onRequest(`${replica} ${method} ${part}`);
     if (lie === 'offline') {
@@ -136,6 +143,6 @@ export class BlobReplicas {
     const approvals = missing.length > 0 || lie === 'withholds approvals' ? [] : [0, 1, 2, 3].map(approve).map(toHex);
     return lie === 'fakes progress'
       ? { has_manifest: true, missing: [], approvals: [toHex(approve(0))] }
-      : { has_manifest: manifest !== null, missing, approvals, ...(this.acceptsPieces && { accepts_pieces: true }) };
+      : { has_manifest: manifest !== null, missing, approvals };
   }
 }

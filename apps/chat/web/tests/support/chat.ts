@@ -3,7 +3,7 @@
  * need it.
  */
 
-import { concat, fromHex, Reader, toHex, Writer } from 'outvote-client/encoding';
+import { fromHex, Reader, toHex, Writer } from 'outvote-client/encoding';
 import type { Answer } from 'outvote-client/test-support/protocol';
 import { digest } from 'outvote-client/verify';
 import { decodeContent } from '../../src/lib/chat/content.ts';
@@ -36,7 +36,6 @@ export class Chat {
   readonly messages: Shown[] = [];
   readonly names = new Map<string, string>();
   readonly rooms = new Map<string, Room>();
-  readonly #files = new Map<string, Uint8Array[]>();
 
   /** The index of a room's next message. */
   next(room: string): number {
@@ -55,6 +54,7 @@ export class Chat {
     const room = this.rooms.get(name);
     switch (number) {
       case 0:
+      case 10:
         if ([...this.names].some(([key, other]) => other === name && key !== author)) {
           return {
             answer: { refused: { code: 'name-taken', message: `the name "${name}" belongs to another key: take another name` } },
@@ -85,18 +85,25 @@ export class Chat {
         return this.#posted({ ...place, text: reader.string(MOST) });
       case 20:
         return this.#hidden(place, Number(reader.u64()));
-      case 21: {
+      case 21:
+      case 31: {
         const notify = reader.list(16, (list) => toHex(list.fixed(32)));
         const content = toHex(reader.blob(MOST));
         const said = decodeContent(content);
         return this.#posted({ ...place, notify, content, text: said.kind === 'text' ? said.text : '' });
       }
-      case 22: {
-        const file = toHex(reader.fixed(32));
-        reader.fixed(6);
-        this.#files.set(file, [...(this.#files.get(file) ?? []), reader.blob(MOST)]);
-        return done;
-      }
+      case 30:
+        return {
+          answer: {
+            done: new Writer()
+              .u8(30)
+              .u64(BigInt(sequence))
+              .u32(POSITION)
+              .u64(2n ** 52n)
+              .bytes(),
+          },
+          message: null,
+        };
       default:
         return done;
     }
@@ -136,10 +143,5 @@ export class Chat {
     const content = toHex(new Writer().u8(128).u64(BigInt(index)).bytes());
     const message = { ...place, index: this.next(place.room), receipt: '', text: '', content };
     return { answer: { done: new Writer().u8(20).string(place.room).u64(BigInt(index)).bytes() }, message };
-  }
-
-  /** All pieces of a file, one behind the other. */
-  file(name: string): Uint8Array {
-    return concat(...(this.#files.get(name) ?? []));
   }
 }

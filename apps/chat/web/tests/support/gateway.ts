@@ -7,12 +7,18 @@
 
 import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { buffer } from 'node:stream/consumers';
 import * as ed25519 from '@noble/ed25519';
+import type { Page } from '@playwright/test';
 import { areEqual, fromHex, Reader, toHex } from 'outvote-client/encoding';
 import { type Answer, type OperationPart, signRequest } from 'outvote-client/test-support/protocol';
 import { digest, Kind, signingBytes, type Statement } from 'outvote-client/verify';
+import { writeInvitation } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
+import { CURRENT_RULES } from '../../src/lib/chat/source.ts';
+import { BlobReplicas } from './blob-replicas.ts';
+import { register } from './page.ts';
 import { Chat, POSITION, type Shown, timeOf } from './chat.ts';
 import { makeReceipt, type TestCluster, write } from 'outvote-client/test-support/cluster';
 import { signNatively, verifyNatively } from 'outvote-client/test-support/native';
@@ -45,23 +51,27 @@ export type Lie = Changes & {
   says?: Partial<Statement>;
 };
 
-type Entry = { payload: Uint8Array; session: Uint8Array; nonce: bigint; request: Uint8Array };
+type Entry = { payload: Uint8Array; session: Uint8Array; author: Uint8Array; nonce: bigint; request: Uint8Array };
 
 function decodeRequest(bytes: Uint8Array, cluster: TestCluster): Entry {
   const reader = new Reader(bytes);
   const session = reader.fixed(32);
   const nonce = reader.u64();
-  const [count, author, query] = [reader.u32(), reader.u8(), reader.bool()];
+  const count = reader.u32();
+  const author = reader.option(() => reader.fixed(32 + 64).slice(0, 32)) ?? session;
+  const query = reader.bool();
   const payload = reader.blob(1 << 20);
   const signature = reader.fixed(64);
   reader.end();
   const request = digest(bytes.slice(0, -64));
   const signed = signingBytes(cluster.committee.clientDomain, Kind.Request, request);
-  if (count !== 1 || author !== 0 || query || !verifyNatively(session, signed, signature)) {
+  if (count !== 1 || query || !verifyNatively(session, signed, signature)) {
     throw new Error('no valid request');
   }
-  return { payload, session, nonce, request };
+  return { payload, session, author, nonce, request };
 }
+
+const openFragment = (page: Page, fragment: string) => page.evaluate((hash) => void (location.hash = hash), fragment);
 
 /** What the real replicas send. */
 export function policy(origins: string): string {
@@ -76,13 +86,14 @@ export function policy(origins: string): string {
 export class Gateways {
   readonly lies: Lie[] = [{}, {}, {}, {}];
   readonly chat = new Chat();
-  /** Which rules hold: with 1 there are plain texts alone, as among replicas of before. */
-  version = 2;
+  /** The chat's rules version. Call `upgrade` to raise it while pages are open. */
+  version = CURRENT_RULES;
   /** When the next message is agreed, if a test sets the clock. */
   clockUs: bigint | null = null;
   /** Whether pages are served with the policy that the real replicas serve them with. */
   hasPolicy = true;
   readonly #cluster: TestCluster;
+  readonly #blobs: BlobReplicas;
   #port: number;
   readonly #outcomes = new Map<string, string>();
   readonly #streams = new Map<ServerResponse, number>();
@@ -94,6 +105,7 @@ export class Gateways {
   /** Without a port, free ones are looked for at the start. */
   constructor(cluster: TestCluster, port = 0) {
     this.#cluster = cluster;
+    this.#blobs = Object.assign(new BlobReplicas(cluster), { acceptsPieces: true });
     this.#port = port;
   }
 
@@ -197,6 +209,31 @@ export class Gateways {
     }
   }
 
+  /** Opens an invitation in a page that shows the first screen. */
+  async invite(page: Page): Promise<void> {
+    const { cluster } = this.#cluster.committee;
+    await page.locator('.hello').waitFor();
+    await openFragment(page, writeInvitation({ cluster, seed: new Uint8Array(32).fill(1), inviter: new Uint8Array(32) }));
+  }
+
+  /** Takes a name, with an invitation if one is needed, and returns to the room in the address. */
+  async register(page: Page, name: string): Promise<void> {
+    const { hash } = new URL(page.url());
+    if (!this.#cluster.committee.demo) {
+      await this.invite(page);
+    }
+    await register(page, name);
+    if (hash !== '') {
+      await openFragment(page, hash);
+    }
+  }
+
+  /** Activates the current rules in a new block. */
+  upgrade(): void {
+    this.version = CURRENT_RULES;
+    this.#ordered = this.#sequence + 1;
+  }
+
   /** Somebody without a page says this. */
   async say(room: string, text: string): Promise<void> {
     await this.act(STRANGER, { kind: 'post', room, text });
@@ -242,6 +279,11 @@ export class Gateways {
       const body = JSON.parse(Buffer.concat(chunks).toString()) as { request: string };
       const answer = this.#submit(fromHex(body.request) ?? new Uint8Array());
       this.#json(response, await (this.lies[id]?.submit ?? String)(answer));
+    } else if (url.pathname.startsWith('/api/v1/blobs/')) {
+      const headers = { authorization: `Query ${url.pathname.split('/')[4]}` };
+      const init = { method: request.method ?? 'GET', body: new Uint8Array(await buffer(request)), headers };
+      const answer = await this.#blobs.respond(`http://replica-${id}.test${url.pathname}`, init);
+      response.writeHead(answer.status).end(Buffer.from(await answer.arrayBuffer()));
     } else if (url.pathname.startsWith('/api/')) {
       this.#json(response, this.#get(id, url));
     } else {
@@ -258,7 +300,7 @@ export class Gateways {
   }
 
   #statements(challenge = '00'.repeat(16)) {
-    const now = { challenge, executed: this.#sequence, committed: this.#sequence, hears: this.#present };
+    const now = { challenge, executed: this.#sequence, locked: this.#sequence, committed: this.#sequence, hears: this.#present };
     return {
       statements: this.#present.map((id) => signStatement(this.#cluster, statementOf(id, { ...now, ...this.lies[id]?.says }))),
     };
@@ -334,7 +376,7 @@ export class Gateways {
     const sequence = BigInt(this.#sequence);
     const timeUs = this.clockUs ?? timeOf(this.#sequence);
     const { answer, message } = this.chat.apply(entry.payload, toHex(entry.session), this.#sequence, timeUs);
-    const operation: OperationPart = { ...entry, index: 0, author: entry.session, query: false };
+    const operation: OperationPart = { ...entry, index: 0, query: false };
     const kind = 'refused' in answer ? 'refused' : 'applied';
     const receipt = makeReceipt(this.#cluster, { operation, answer, kind, sequence, position: POSITION, timeUs });
     const said =

@@ -44,7 +44,7 @@ export class Queries {
       return refused('bad-operation', 'this is no question');
     }
     try {
-      const answer = [1, 2, 3, 11, 12, 14, 15].includes(number) ? this.#aboutRoom(number, reader) : this.#general(number, reader);
+      const answer = [1, 2, 3, 11, 12, 15].includes(number) ? this.#aboutRoom(number, reader) : this.#general(number, reader);
       return answer instanceof Writer ? { done: answer.bytes() } : answer;
     } catch (error) {
       return refused('bad', String(error));
@@ -89,6 +89,23 @@ export class Queries {
           )
           .u8(0);
       }
+      // Every invitation is open, and leads to no room of its own.
+      case 17:
+        return new Writer().u8(142).u8(0).fixed(new Uint8Array(12), 12).u8(0).u8(0);
+      // No room is renamed or encrypted, and nobody has a profile.
+      case 18:
+        return new Writer().u8(143).u32(0);
+      case 24:
+        return new Writer().u8(153).u32(0);
+      case 229:
+        return new Writer().u8(229).u32(0).u64(0n);
+      case 31:
+        return new Writer().u8(158).u64(0n).u8(0);
+      case 32:
+        return new Writer()
+          .u8(159)
+          .u64(2n ** 40n)
+          .u64(0n);
       default:
         return refused('bad-operation', 'this is no question');
     }
@@ -123,14 +140,6 @@ export class Queries {
           .list([...room.members], person)
           .u32(0)
           .u8(0);
-      }
-      case 14: {
-        reader.fixed(32);
-        const bytes = this.#chat.file(toHex(reader.fixed(32)));
-        const from = reader.u16();
-        const [start, end] = [from, from + 1].map((part) => part * 512 * 1024) as [number, number];
-        const writer = new Writer().u8(139).u32(bytes.length).blob(bytes.subarray(start, end));
-        return writer.option(end < bytes.length ? from + 1 : null, (to, next) => to.u16(next));
       }
       default:
         return this.#summary(new Writer().u8(140), name, room, Number(reader.u64()));

@@ -85,7 +85,6 @@ test('operations, contents and queries have the bytes that the chat reads', () =
     ['OpenDirect', { kind: 'open-direct', person: key(2) }],
     ['HideMessage', { kind: 'hide-message', room, index: 7 }],
     ['PostContent', { kind: 'post-content', room, notify: [two], content: encodeContent(text) }],
-    ['PutPiece', { kind: 'put-piece', room, file: five, size: 3, number: 0, data: Uint8Array.of(1, 2, 3) }],
     ['DropFile', { kind: 'drop-file', room, author: key(2), file: five }],
     ['SetRole', { kind: 'set-role', room, person: key(2), role: 'owner' }],
     ['Restrict', { kind: 'restrict', room, person: key(2), what: 'ban', untilUs: 9 }],
@@ -93,7 +92,8 @@ test('operations, contents and queries have the bytes that the chat reads', () =
   ];
   assert.deepEqual(
     operations.map(([name, operation]) => [name, toHex(encodeOperation(operation))]),
-    bytesOf('operations'),
+    // Only earlier rules stored files in the log.
+    bytesOf('operations').filter(([name]) => name !== 'PutPiece'),
   );
   for (const [name, bytes] of bytesOf('contents')) {
     const content = decodeContent(String(bytes));

@@ -31,8 +31,6 @@ test('operations have the numbers and fields of the state machine', () => {
   assert.equal(toHex(content), '000300000068c3a901070000000000000000');
   const written = encodeOperation({ kind: 'post-content', room: 'lobby', notify: [hex], content });
   assert.equal(toHex(written), `15${room}01000000${hex}12000000${toHex(content)}`);
-  const piece = { kind: 'put-piece', room: 'lobby', file: key, size: 3, number: 1, data: utf8('abc') } as const;
-  assert.equal(toHex(encodeOperation(piece)), `16${room}${hex}03000000010003000000616263`);
   assert.equal(toHex(encodeOperation({ kind: 'drop-file', room: 'lobby', author: key, file: key })), `17${room}${hex}${hex}`);
   assert.equal(toHex(encodeOperation({ kind: 'set-role', room: 'lobby', person: key, role: 'owner' })), `18${room}${hex}02`);
   const banned = { kind: 'restrict', room: 'lobby', person: key, what: 'ban', untilUs: 1 } as const;

@@ -81,6 +81,8 @@ test('a letter is not encrypted before its tab knows of a removal that another t
   const known: Uint8Array[][] = [];
   const { tab, other } = await tabs(33, () => assert.fail('the letter was encrypted'), {
     mustWait: () => false,
+    isUpgrading: () => false,
+    upgraded: () => Promise.resolve(),
     isNotebook: () => false,
     check: () => Promise.resolve(),
     precedes: isExclusion,

@@ -5,7 +5,6 @@ import test from 'node:test';
 import { crc32 } from 'node:zlib';
 import { asLetters, fileName, prefersPastedText } from '../../src/lib/media/files.ts';
 import { hasCameraMetadata, isAnimatedAvif, mediaOf, stripped } from '../../src/lib/pictures/formats.ts';
-import { prepare } from '../../src/lib/pictures/prepare.ts';
 import { allowance } from '../../src/lib/pictures/redraw.ts';
 import { closeScale, fitted, moved, WHOLE } from '../../src/lib/pictures/zoom.ts';
 import { fromCamera, gif, HEIC, PLACE } from '../support/pictures.ts';
@@ -103,14 +102,6 @@ test('an enlarged picture keeps the point below the fingers, and leaves no gap',
   assert.equal(moved(close, 1, at, { x: 9_000, y: 0 }, shown, window).x, 200);
   assert.deepEqual(moved(close, 0, at, at, shown, window), WHOLE);
   assert.equal(closeScale(fitted({ width: 720, height: 9_000 }, window), window), 400 / 64);
-});
-
-test('a chat without blobs also warns about a video with a GPS track', async () => {
-  const warns = async (format: string) => {
-    const video = new File([bytes(`\0\0\0\x10ftypisom\0\0\0\0\0\0\0\x0cmoov${format}`)], 'ride.mp4', { type: 'video/mp4' });
-    return (await prepare(video)).mayRevealLocation;
-  };
-  assert.deepEqual([await warns('gpmd'), await warns('avc1')], [true, false]);
 });
 
 test('a JPEG loses the thumbnail in its JFIF header', () => {

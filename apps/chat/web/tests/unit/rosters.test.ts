@@ -51,8 +51,7 @@ async function outcomeOf(one: Loose): Promise<string> {
     return Promise.resolve(concat(Uint8Array.of(154), bytesOf(one['roster'])));
   };
   const origin = one['link'] && { link: one['link'], inviter: one['inviter'] };
-  // Under this rules version, an old key is never used. `night.spec.ts` tests the later ones.
-  const source = { version: 9, ask, askFresh: () => Promise.resolve(listing(153, one['seal'])) };
+  const source = { ask, askFresh: () => Promise.resolve(listing(153, one['seal'])) };
   const sealed = { devices, marks: { of: () => ({ origin }), set: plain, accept: plain } };
   const names = new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) });
   const chat = {
@@ -75,7 +74,8 @@ async function outcomeOf(one: Loose): Promise<string> {
     } else {
       const sealing = new MessageEncryptor(chat);
       await sealing.refresh(room);
-      return sealing.isOutdated(room, readEncryptionStates(listing(153, one['seal']))[0] ?? assert.fail()) ? 'rotate' : 'write';
+      const status = readEncryptionStates(listing(153, one['seal']))[0] ?? assert.fail();
+      return sealing.isOutdated(room, status) || sealing.isOld(room, status, 0) ? 'rotate' : 'write';
     }
     return 'fine';
   } catch (error) {

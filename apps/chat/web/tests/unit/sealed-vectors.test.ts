@@ -8,7 +8,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesOf, toHex } from 'outvote-client/encoding';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import { readInvitation, ticketOf, withTitle } from '../../src/lib/chat/invitation.ts';
-import { decryptFile, paddedSize, encryptFile } from '../../src/lib/encryption/file.ts';
+import { decryptFile, paddedSize } from '../../src/lib/encryption/file.ts';
 import { newPair, pairOf } from '../../src/lib/encryption/hpke.ts';
 import { open, readEncrypted, seal, secretOf } from '../../src/lib/encryption/message.ts';
 import { commitmentOf, openShared, share, unwrap, wrapForAll } from '../../src/lib/encryption/room-keys.ts';
@@ -49,11 +49,10 @@ test('a line is sealed to the same bytes as in the terminal, and nothing else op
 
 test('files, titles, reports and links are those of the terminal', async () => {
   const { file, link } = vectors;
-  assert.equal(toHex(await encryptFile(bytes(file, 'key'), bytes(file, 'plain'))), file.stored);
   assert.equal(toHex(await decryptFile(bytes(file, 'key'), bytes(file, 'stored'), 5)), file.plain);
   await assert.rejects(decryptFile(roomKey, bytes(file, 'stored'), 5));
   for (const [plain, stored] of vectors['file_sizes']) {
-    assert.equal(paddedSize(plain) + 16, stored);
+    assert.equal(paddedSize(plain, 1024 * 1024 - 16) + 16, stored);
   }
   const [shown, report] = [decodeContent(content('file')), decodeContent(content('report'))];
   assert.ok(shown.kind === 'file' && shown.key === file.key && report.kind === 'text' && report.secret === '06'.repeat(32));

@@ -21,7 +21,7 @@
     </button>
   {:else if chat.name === null}
     Do that first, and continue there.
-  {:else if chat.hasDevices}
+  {:else}
     Then open it and press “Link this device”.
   {/if}
 {/if}

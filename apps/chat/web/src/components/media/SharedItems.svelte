@@ -19,8 +19,7 @@
   let { share, ondone }: { share: Share; ondone: () => void } = $props();
   let picked = $state('');
   let rooms = $derived(chat.rooms.list.filter(({ role }) => role !== null || chat.version === 1));
-  /** Rules version 1 supports only text. */
-  let files = $derived(chat.version > 1 ? share.files : []);
+  let { files } = $derived(share);
 
   function close() {
     void deleteShare();
@@ -31,7 +30,7 @@
     event.preventDefault();
     const { composer } = chat.rooms.room(picked);
     composer.putBack(share.text);
-    composer.attached = [...composer.attached, ...files.map((file) => new Upload(chat, picked, file))];
+    composer.attached = [...composer.attached, ...files.map((file) => new Upload(chat, file))];
     view.isTyping = false;
     chat.open(picked);
     close();

@@ -39,7 +39,7 @@
 
   /** Keeps an interrupted recording in the composer, where the user can send or remove it. */
   function attach(file: File, recording: Recording) {
-    const upload = new Upload(chat, room.name, file, recording);
+    const upload = new Upload(chat, file, recording);
     guardRecording(chat.device, upload.signal);
     composer.attached = [...composer.attached, upload];
   }
@@ -47,7 +47,7 @@
   function send(file: File, recording: Recording) {
     // A draft from another device may have arrived meanwhile. It is not the recording's caption.
     const { draft } = composer;
-    void sendFiles(chat, room, [new Upload(chat, room.name, file, recording)], '');
+    void sendFiles(chat, room, [new Upload(chat, file, recording)], '');
     composer.putBack(draft);
   }
 

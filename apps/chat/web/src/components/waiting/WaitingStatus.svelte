@@ -3,7 +3,7 @@
   import { areEqual } from 'outvote-client/encoding';
   import { copy } from '../../lib/browser/copy.ts';
   import { encodeOperation } from '../../lib/chat/operations.ts';
-  import { WITHDRAWAL_RULES, withdrawalIndex } from '../../lib/chat/withdrawal.ts';
+  import { withdrawalIndex } from '../../lib/chat/withdrawal.ts';
   import { escapeName } from '../../lib/text/escape.ts';
   import { getChat } from '../../state/context.ts';
   import { reasonOf } from '../../state/failure-reasons.ts';
@@ -29,7 +29,9 @@
     const reason = reasonOf(one);
     const { shown } = chat.cluster;
     const place = one.nonce === null ? ' Only on this device.' : '';
-    if (one.state.kind === 'unproven') {
+    if (chat.isUpgrading && one.nonce === null) {
+      return `Will be sent after the upgrade.${place}`;
+    } else if (one.state.kind === 'unproven') {
       return 'Not confirmed yet. Checking with the other machines.';
     } else if (reason === DISK_FULL) {
       return `Waiting, because ${reason}.`;
@@ -82,9 +84,8 @@
     <button class="link" onclick={() => (view.dialog = { kind: 'refusal', nonce })}>Proof</button>
   {/if}
 {:else if one.isWithdrawn}
-  Will be deleted when the machines are back{chat.version < WITHDRAWAL_RULES || !isWithdrawalStored(one)
-    ? ' and this app is open'
-    : ''}. Others may see it until then.
+  Will be deleted when the machines are back{!isWithdrawalStored(one) ? ' and this app is open' : ''}. Others may see it until
+  then.
 {:else if statusOf(one) !== ''}
   {@const request = one}
   {#if one.isHandedOver}<Icon name="clock" small />{/if}{statusOf(one)}

@@ -27,7 +27,7 @@ export type Operation =
   | { kind: 'create-room'; room: string; access: Access }
   | { kind: 'join' | 'leave' | 'claim-room'; room: string }
   | { kind: 'invite' | 'remove'; room: string; member: Uint8Array }
-  /** Posts plain text in the format that older replicas understand. */
+  /** Posts plain text. An outbox may still hold this operation. */
   | { kind: 'post'; room: string; text: string }
   /** Creates an invitation link, which is identified by its public key. */
   | {
@@ -60,7 +60,6 @@ export type Operation =
   | { kind: 'post-content'; room: string; notify: readonly string[]; content: Uint8Array }
   | { kind: 'reserve-blob'; room: string; digest: Uint8Array; size: number }
   | { kind: 'post-blob'; room: string; notify: readonly string[]; content: Uint8Array; blob: ApprovedBlob }
-  | { kind: 'put-piece'; room: string; file: Uint8Array; size: number; number: number; data: Uint8Array }
   | { kind: 'drop-file'; room: string; author: Uint8Array; file: Uint8Array }
   | { kind: 'rename-room'; room: string; title: string; sign: string; hue: number | null }
   | { kind: 'set-role'; room: string; person: Uint8Array; role: Role }
@@ -89,7 +88,6 @@ export const NUMBERS: Record<Operation['kind'], number> = {
   'share-keys': 16,
   'hide-message': 20,
   'post-content': 21,
-  'put-piece': 22,
   'drop-file': 23,
   'set-role': 24,
   restrict: 25,
@@ -184,9 +182,6 @@ export function encodeOperation(operation: Operation): Uint8Array {
       break;
     case 'reserve-blob':
       writer.fixed(operation.digest, 32).u64(BigInt(operation.size));
-      break;
-    case 'put-piece':
-      writer.fixed(operation.file, 32).u32(operation.size).u16(operation.number).blob(operation.data);
       break;
     case 'drop-file':
       writer.fixed(operation.author, 32).fixed(operation.file, 32);

@@ -15,20 +15,10 @@ import { encodeQuery, isReplicaSigned, type Query, type Range, signedBody, signe
 import { LOBBY, type Appearance, type Named, type Person, type RoomInfo } from './rooms.ts';
 import type { IssuedInvitation } from './issued-invitations.ts';
 
-/** The newest rules version that this web app supports. */
-export const NEWEST_RULES = 10;
-/** G50: from this rules version on, a room key that is old or replaced stays usable. */
-export const OLD_KEY_RULES = 10;
-/** The rules version that introduced polls. */
-export const POLL_RULES = 10;
-/** The rules version that introduced users' profiles, and with them shared read marks (U29). */
-export const USER_PROFILE_RULES = 10;
-/** The rules version that introduced access control and multiple devices. */
+/** The rules version under which this web app writes. Under earlier ones it only reads. */
+export const CURRENT_RULES = 10;
+/** The rules version that introduced access control, encryption and multiple devices. */
 const ACCESS_CONTROL_RULES = 5;
-/** The rules version that introduced blobs. */
-export const BLOB_RULES = 6;
-/** The rules version that introduced push subscriptions. */
-export const PUSH_RULES = 6;
 /** How long a signed query is reused, to avoid signing every read of a busy room. */
 const FRESH_US = 5 * 60 * 1_000_000;
 /**
@@ -58,7 +48,7 @@ export type Decryptor = {
 
 export class ChatSource {
   opener: Decryptor = { open: (_, page) => Promise.resolve(page), list: (rooms) => Promise.resolve([...rooms]) };
-  /** The chat's rules version. Version 1 supports only plain text messages. */
+  /** The chat's rules version, or 1 while it is unknown. */
   version = 1;
   /**
    * The invitation key of a guest who has no name yet. Under access control, the guest can query
@@ -71,6 +61,7 @@ export class ChatSource {
   readonly #domain: Uint8Array;
   readonly #signed = new Map<string, { askedUs: number; bytes: Uint8Array }>();
   #isVersionKnown = false;
+  readonly #wasVersionStored: boolean;
   /** The public rooms of which the user is a member. */
   #shared: ReadonlySet<string> = new Set();
   /** The latest time seen from the chat, which may be ahead of this device's clock. */
@@ -82,21 +73,20 @@ export class ChatSource {
     this.#queryClient = queryClient;
     this.#signer = signer;
     this.#domain = clientDomain;
-    this.version =
-      readSetting(this.#blobsPlace) === true ? BLOB_RULES : readSetting(this.#place) === true ? ACCESS_CONTROL_RULES : 1;
+    const stored = readSetting(this.#place);
+    // Earlier releases stored only that the chat has access control.
+    this.version = typeof stored === 'number' ? stored : stored === true ? ACCESS_CONTROL_RULES : 1;
+    this.#wasVersionStored = typeof stored === 'number';
   }
 
-  /**
-   * The storage key that records that this chat has reached `ACCESS_CONTROL_RULES`. This prevents a
-   * downgrade to a version without encryption.
-   */
+  /** The storage key of the highest rules version seen, which prevents a downgrade. */
   get #place(): string {
     return `outvote.has-door.${toHex(this.#domain)}`;
   }
 
-  /** The same for `BLOB_RULES`, so that large files can be sent after an offline start. */
-  get #blobsPlace(): string {
-    return `outvote.has-blobs.${toHex(this.#domain)}`;
+  /** True if the chat is known to have earlier rules than `CURRENT_RULES`. */
+  get isUpgrading(): boolean {
+    return this.version < CURRENT_RULES && (this.#isVersionKnown || this.#wasVersionStored);
   }
 
   /** The freshness mark: responses to new queries must be from this block or a later one. */
@@ -124,10 +114,7 @@ export class ChatSource {
       const { version, timeUs } = answers.readRules(await this.#askBare({ kind: 'rules' }));
       this.version = Math.max(this.version, version);
       this.#newestUs = Math.max(this.#newestUs, timeUs);
-      if (this.hasDevices) {
-        saveSetting(this.#place, true);
-        saveSetting(this.#blobsPlace, this.version >= BLOB_RULES);
-      }
+      saveSetting(this.#place, this.version);
     } catch (error) {
       if (!(error instanceof RejectedError)) {
         throw error;

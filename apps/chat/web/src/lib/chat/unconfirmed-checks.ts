@@ -7,7 +7,7 @@ import type { Entry } from './entries.ts';
 import { key, LIMITS, read, readPeople } from './responses.ts';
 import type { People } from './people.ts';
 import type { RoomInfo } from './rooms.ts';
-import { type ChatSource, OLD_KEY_RULES } from './source.ts';
+import type { ChatSource } from './source.ts';
 import type { UnconfirmedRequest } from './unconfirmed-request.ts';
 import { signedNonce } from '../client/nonces.ts';
 import type { CheckedLists } from '../devices/checked-lists.ts';
@@ -161,10 +161,9 @@ export class Checks {
     if (status === null) {
       return encryption.mustBeEncrypted(name) ? null : content;
     }
-    const mayBeOld = isShown && this.#chat.source.version >= OLD_KEY_RULES;
-    const id = mayBeOld && message !== null ? toHex(message.id) : status.id;
+    const id = isShown && message !== null ? toHex(message.id) : status.id;
     const roomKey = room.keys.get(id);
-    const isCurrent = !room.isHalted && (mayBeOld || (!status.isOutdated && status.number === room.number));
+    const isCurrent = !room.isHalted && (isShown || (!status.isOutdated && status.number === room.number));
     if (message === null || roomKey === undefined || !isCurrent || toHex(message.id) !== id) {
       return null;
     }

@@ -1,13 +1,10 @@
 /**
- * U4: names a message that has no index yet. This mirrors
+ * U4, G75: names a message that has no index yet. This mirrors
  * `apps/chat/core/src/formats/withdrawal.rs`.
  */
 
 import { toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
-
-/** G75: from this rules version on, a withdrawal deletes its message. */
-export const WITHDRAWAL_RULES = 10;
 
 /** Returns the index whose deletion withdraws the message that this operation posts. */
 export function withdrawalIndex(operation: Uint8Array): number {

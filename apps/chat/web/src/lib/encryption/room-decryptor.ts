@@ -15,8 +15,6 @@ import { Marks } from './marks.ts';
 import { readEncryptionStates } from './responses.ts';
 import { EncryptedRoom, type RoomContext } from './room.ts';
 
-/** The rules version that introduced encrypted rooms. */
-export const ENCRYPTION_RULES = 5;
 /**
  * How many of the newest key rotations are searched for a title, and how many entries after each.
  */
@@ -45,18 +43,12 @@ export class RoomDecryptor implements Decryptor {
     this.devices = new Devices(chat);
   }
 
-  get isPossible(): boolean {
-    return this.#chat.source.version >= ENCRYPTION_RULES;
-  }
-
   isRoomEncrypted(room: string): boolean {
     return this.marks.of(room) !== null;
   }
 
   mayBeEncrypted(room: string): boolean {
-    return (
-      this.isRoomEncrypted(room) || (this.isPossible && (isDirect(room) || this.#chat.rooms.info(room)?.access !== 'public'))
-    );
+    return this.isRoomEncrypted(room) || isDirect(room) || this.#chat.rooms.info(room)?.access !== 'public';
   }
 
   /** Returns true if plaintext must never be sent to this room, whatever the replicas claim. */
@@ -109,7 +101,7 @@ export class RoomDecryptor implements Decryptor {
     // claim any partner.
     const listed = reported.filter(({ name, direct }) => direct === null || name === directRoom(this.#chat.me, direct.key));
     const closed = listed.filter(({ access }) => access !== 'public').map(({ name }) => name);
-    if (this.isPossible && closed.length > 0) {
+    if (this.#chat.source.hasDevices && closed.length > 0) {
       const { rooms } = await this.follow(closed.length === 1 ? closed : []);
       this.onFollowed?.(rooms);
     }

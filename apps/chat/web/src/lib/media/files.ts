@@ -1,9 +1,8 @@
 /** Size limits, file names and paste handling for pictures and other attachments. */
 
-/** The limit for files in the log, which is where chats below rules version 6 store them. */
+/** The size up to which a picture needs no preview. No file in the log is larger. */
 export const MAX_FILE_BYTES = 1024 * 1024;
 export const MAX_BLOB_FILE_BYTES = 100 * 1024 * 1024;
-export const CHUNK_BYTES = 61_440;
 const MAX_NAME_CHARACTERS = 80;
 /** The media types that are displayed inline, because they cannot contain active content. */
 const PICTURES = ['image/webp', 'image/jpeg', 'image/png', 'image/gif', 'image/avif'];
@@ -19,18 +18,6 @@ const ENDINGS: Record<string, readonly string[]> = {
 /** Matches a file extension, including the `.tar` of a compressed archive. */
 const ENDING = /(?<=.)(?:\.tar)?\.[a-z0-9]{1,10}$/i;
 const PICTURE_ENDING = /\.(?:jpe?g|jfif|a?png|gif|webp|avif|hei[cf]|hif|tiff?|bmp|ico|jxl|dng)$/i;
-
-/** A file that has been prepared for upload. */
-export type Ready = {
-  bytes: Uint8Array;
-  file: string;
-  size: number;
-  name: string;
-  media: string;
-  width: number;
-  height: number;
-  key?: string;
-};
 
 export function isPicture(media: string): boolean {
   return PICTURES.includes(media);

@@ -7,8 +7,6 @@ import { withoutLocation } from './location.ts';
 import { type Measurements, measure } from './measure.ts';
 import type { Recording } from './voice.ts';
 
-export { prepare } from '../pictures/prepare.ts';
-
 type Outgoing = Measurements & { data: Blob; name: string; media: string; waveform: Uint8Array };
 
 export type PreparedBlob = {

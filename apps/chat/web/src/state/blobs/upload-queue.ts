@@ -23,8 +23,6 @@ import { type BlobUpload, displayUpload } from './upload.svelte.ts';
 const RETRY_MS = [500, 2_000, 4_000, 8_000, 15_000, 30_000];
 /** The part of the cluster's quota that one user may hold. */
 const USER_SHARE = 1 / 4;
-/** The first rules version in which a reservation can be released. */
-const RELEASE_RULES = 8;
 
 const isVoice = ({ waveform }: { waveform: Uint8Array }) => waveform.length > 0;
 
@@ -151,7 +149,7 @@ export class UploadQueue {
           .filter(({ payload }) => decodeWritten(payload)?.blob?.id === blobId)
           .forEach((post) => sender.dismiss(post));
         const deleted = store.delete(id);
-        if (this.#chat.version >= RELEASE_RULES && (blobId !== null || this.#current?.id === id)) {
+        if (blobId !== null || this.#current?.id === id) {
           // Waiting lets the outbox cancel the dismissed requests first. It must keep those that
           // have a nonce.
           const earlier = Promise.allSettled([this.#released, deleted]);
@@ -183,6 +181,7 @@ export class UploadQueue {
     const { store } = this.#services;
     await this.#released;
     await this.#refresh();
+    await this.#chat.upgraded;
     const waiting = (await store.list()).filter(({ errorText }) => errorText === '');
     const upload = waiting.find(isVoice) ?? waiting[0];
     if (upload === undefined) {

@@ -125,7 +125,7 @@ export class RoomPins {
 
   async #poll(): Promise<void> {
     const { devices, encryption, source, isOutside } = this.#chat;
-    if (isOutside || devices.isReplaced || !encryption.isPossible) {
+    if (isOutside || devices.isReplaced) {
       return;
     }
     const isNew = devices.addedMs !== null;

@@ -52,7 +52,11 @@ function offerOf(chat: Chat, author: Signer): Promise<Offer | null> {
 }
 
 async function senderOf(chat: Chat, key: SigningKey): Promise<ChatSender> {
-  const sender = new ChatSender(chat.client, chat.cluster, { key, onAgreed: ({ verdict }) => chat.reached(verdict) });
+  const sender = new ChatSender(chat.client, chat.cluster, {
+    key,
+    isUpgrading: () => chat.isUpgrading,
+    onAgreed: ({ verdict }) => chat.reached(verdict),
+  });
   await sender.resume();
   return sender;
 }

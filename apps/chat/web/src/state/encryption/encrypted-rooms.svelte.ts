@@ -41,26 +41,12 @@ export class EncryptedRooms extends RoomDecryptor {
   }
 
   /**
-   * Returns true if files for this room must be encrypted before upload. If the check fails, they
-   * are.
-   */
-  async encryptsFiles(room: string): Promise<boolean> {
-    return (
-      this.mustBeEncrypted(room) ||
-      (this.mayBeEncrypted(room) &&
-        (await this.room(room)
-          .refresh()
-          .catch(() => true)) !== null)
-    );
-  }
-
-  /**
    * Publishes this device's encryption key, so that future room keys are encrypted for it. A
    * failure is retried with the next room list.
    */
   wake(): void {
     const { isOutside, me, name, people } = this.#chat;
-    if (this.isPossible && name !== null && !isOutside) {
+    if (name !== null && !isOutside) {
       // No roster may give away the user's name. An unnormalised name may be stored differently.
       if (name === name.normalize()) {
         people.verify(me, name);
@@ -93,7 +79,7 @@ export class EncryptedRooms extends RoomDecryptor {
    */
   async sealFor(ticket: Signer, room: string): Promise<EncryptionState | undefined> {
     try {
-      return this.isPossible && room !== ''
+      return room !== ''
         ? readEncryptionStates(await this.#chat.source.askFresh({ kind: 'seals', rooms: [room] }, ticket))[0]
         : undefined;
     } catch (error) {

@@ -8,7 +8,7 @@ import { areEqual, bytesOf, concat, toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
 import { TITLE } from '../../lib/chat/content.ts';
 import type { Written } from '../../lib/chat/operations.ts';
-import { isAccessLost, OLD_KEY_RULES } from '../../lib/chat/source.ts';
+import { isAccessLost } from '../../lib/chat/source.ts';
 import type { EncryptionState } from '../../lib/encryption/responses.ts';
 import { rosterDigest, rotationBytes, rotationId } from '../../lib/encryption/digests.ts';
 import { random } from '../../lib/encryption/hpke.ts';
@@ -78,7 +78,7 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
         await this.rotate(room);
         throw new StaleDataError('the room’s encryption key has just changed. Try again');
       }
-      if (this.#isOld(room, status, EARLY_MS) && !this.#chat.unconfirmed.lacksQuorum) {
+      if (this.isOld(room, status, EARLY_MS) && !this.#chat.unconfirmed.lacksQuorum) {
         await this.#renew(room);
         throw new StaleDataError('the room’s encryption key has just changed. Try again');
       }
@@ -150,13 +150,12 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
 
   /** Returns true if the key must not be used, with or without a quorum. */
   isOutdated(room: EncryptedRoom, status: EncryptionState): boolean {
-    const { encryption, source } = this.#chat;
-    const isExpired = source.version < OLD_KEY_RULES && this.#isOld(room, status, 0);
-    return status.isOutdated || isExpired || room.checked.seats.some((entry) => encryption.devices.hasLostOne(entry));
+    const { encryption } = this.#chat;
+    return status.isOutdated || room.checked.seats.some((entry) => encryption.devices.hasLostOne(entry));
   }
 
   /** Returns true if the key is a week old, or will be in `earlyMs`. */
-  #isOld(room: EncryptedRoom, { id, untilUs }: EncryptionState, earlyMs: number): boolean {
+  isOld(room: EncryptedRoom, { id, untilUs }: EncryptionState, earlyMs: number): boolean {
     // The replicas' `untilUs` can end a key's life early, but it cannot prolong it.
     const seen = this.#chat.encryption.marks.of(room.name)?.seen;
     const ageMs = seen?.id === id ? Math.abs(Date.now() - seen.atMs) : 0;
@@ -168,12 +167,12 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
    * the old key meanwhile are accepted after the rotation, too.
    */
   async #renew(room: EncryptedRoom): Promise<void> {
-    const { source, unconfirmed } = this.#chat;
+    const { unconfirmed } = this.#chat;
     const renewal = this.#renewals.get(room.name) ?? this.rotate(room).finally(() => this.#renewals.delete(room.name));
     this.#renewals.set(room.name, renewal);
     do {
       await Promise.race([renewal, new Promise((resolve) => setTimeout(resolve, QUORUM_POLL_MS))]);
-    } while (this.#renewals.has(room.name) && (source.version < OLD_KEY_RULES || !unconfirmed.lacksQuorum));
+    } while (this.#renewals.has(room.name) && !unconfirmed.lacksQuorum);
   }
 
   /**

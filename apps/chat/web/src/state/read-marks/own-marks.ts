@@ -1,7 +1,6 @@
 /** U28, U29, U34: sends this device's marks, and adopts those of the user's other devices. */
 
 import type { RoomInfo } from '../../lib/chat/rooms.ts';
-import { USER_PROFILE_RULES } from '../../lib/chat/source.ts';
 import type { MarkChecks } from '../../lib/read-marks/checks.ts';
 import { type ReadMark, signMark } from '../../lib/read-marks/format.ts';
 import { isMarkDue, type MarkTable } from '../../lib/read-marks/table.ts';
@@ -76,9 +75,9 @@ export class OwnMarks {
 
   /** Sends the most urgent mark, if one is due and the pause since the last one has passed. */
   sendNext(): void {
-    const { rooms, source, userProfiles } = this.#chat;
+    const { rooms, userProfiles } = this.#chat;
     // U29: a mark must say whether it is shared, which depends on the user's profile.
-    const isConsentKnown = source.version < USER_PROFILE_RULES || userProfiles?.isCurrent === true;
+    const isConsentKnown = userProfiles?.isCurrent === true;
     const nowMs = performance.now();
     if (!isConsentKnown || nowMs < this.#nextSendMs || rooms.savedMs !== null) {
       return;

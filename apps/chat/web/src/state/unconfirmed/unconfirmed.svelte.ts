@@ -167,6 +167,8 @@ export class Unconfirmed {
       queue: encryptingQueue(encryptor, {
         mustWait: (room) =>
           !navigator.onLine || this.isOffline || chat.sender.waiting.some((one) => one.room === room && one.isQueued),
+        isUpgrading: () => chat.isUpgrading,
+        upgraded: () => chat.upgraded,
         isNotebook: (room) => room === chat.encryption.notebook,
         check: () => replicas.first((origin) => replicas.getFrom(origin, '/api/v1/statements')),
         precedes,

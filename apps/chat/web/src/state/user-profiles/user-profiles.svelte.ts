@@ -2,7 +2,7 @@
 
 import { coalesced } from 'outvote-client/browser';
 import { NUMBERS, type ProfileChange } from '../../lib/chat/operations.ts';
-import { MAX_ROOMS, USER_PROFILE_RULES } from '../../lib/chat/source.ts';
+import { MAX_ROOMS } from '../../lib/chat/source.ts';
 import { readSetting, saveSetting } from '../../lib/storage/settings.ts';
 import { displayNameProblem } from '../../lib/user-profiles/display-name.ts';
 import { readUserProfiles, type UserProfile } from '../../lib/user-profiles/format.ts';
@@ -75,10 +75,10 @@ export class UserProfiles {
 
   /** Called regularly, except in an idle tab. `connection` changes whenever the stream reopens. */
   follow(connection: number): void {
-    const { mark, version } = this.#chat.source;
+    const { mark, isUpgrading } = this.#chat.source;
     const sinceMs = performance.now() - this.#asked.atMs;
     const isBehind = mark > this.#asked.mark && (sinceMs >= UNHINTED_MS || connection !== this.#asked.connection);
-    if (version >= USER_PROFILE_RULES && sinceMs >= HINTED_MS && (this.#isHinted || isBehind)) {
+    if (!isUpgrading && sinceMs >= HINTED_MS && (this.#isHinted || isBehind)) {
       this.#isHinted = false;
       this.#asked = { atMs: performance.now(), mark, connection };
       this.#isAsking = true;
