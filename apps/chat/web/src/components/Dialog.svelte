@@ -13,6 +13,8 @@
    * selection, must not close it.
    */
   let isOutside = false;
+  /** The fields that the user has typed in. A stray tap outside must not discard their text. */
+  const edited = new Set<HTMLInputElement | HTMLTextAreaElement>();
   const owner = view.dialog;
   /** A dialog that interrupts typing focuses no button: the next space or Enter would press it. */
   const interruptsTyping = owner === null && view.isTyping;
@@ -26,13 +28,26 @@
     ((interruptsTyping ? null : dialog?.querySelector<HTMLElement>('[data-first]')) ?? dialog)?.focus();
   });
 
+  function noteInput({ target }: Event) {
+    const isText = target instanceof HTMLTextAreaElement || (target instanceof HTMLInputElement && target.type === 'text');
+    if (isText && kind !== 'quick') {
+      edited.add(target);
+    }
+  }
+
+  function clicked({ target }: MouseEvent) {
+    if (isOutside && target === dialog && ![...edited].some(({ isConnected, value }) => isConnected && value !== '')) {
+      dialog?.close();
+    }
+  }
+
   function closed() {
     view.closed(owner);
     onclose?.();
   }
 </script>
 
-<!-- Clicking outside closes the dialog. Keyboard users press Escape. -->
+<!-- Clicking outside closes the dialog, unless it has typed text. Keyboard users press Escape. -->
 <dialog
   bind:this={dialog}
   class={kind}
@@ -41,7 +56,8 @@
   tabindex="-1"
   onclose={closed}
   onpointerdown={(event) => (isOutside = event.target === dialog)}
-  onclick={(event) => isOutside && event.target === dialog && dialog?.close()}
+  oninput={noteInput}
+  onclick={clicked}
 >
   {#if kind === 'quick'}
     {@render children()}

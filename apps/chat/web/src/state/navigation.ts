@@ -3,7 +3,7 @@
  * the sentence would be sent to the other room, possibly without encryption.
  */
 
-import { draftStore, saveDraft, saveOpenRoom, readOpenRoom } from '../lib/chat/drafts.ts';
+import { draftStore, saveDraft, saveOpenRoom, savePollDraft, readOpenRoom } from '../lib/chat/drafts.ts';
 import type { Chat } from './chat.svelte.ts';
 import { view } from './view.svelte.ts';
 
@@ -59,6 +59,7 @@ export function closeRoom(chat: Chat, name: string): void {
   const wasOpen = chat.rooms.current?.name === name;
   chat.rooms.forget(name);
   saveDraft(name, { text: '', reply: null }, draftStore());
+  savePollDraft(name, null, draftStore());
   if (wasOpen) {
     saveOpenRoom(chat.me, '', draftStore());
     [view.panel, view.isTyping] = [null, false];

@@ -130,3 +130,36 @@ test('text in any script is laid out, searched and scrolled as its writer expect
   await page.getByRole('combobox').fill('מתי');
   await expectLeftToRight(page.getByRole('option').filter({ hasText: 'מתי' }).locator('[dir]'), ['?', 'אתה', 'Tom']);
 });
+
+test('a half-written poll is neither sent by Enter nor lost, until it is cancelled', async ({ page }) => {
+  const open = () => page.getByRole('button', { name: 'Create a poll' }).click();
+  const choices = () => page.getByLabel(/^Choice \d$/).evaluateAll((all: HTMLInputElement[]) => all.map(({ value }) => value));
+  await open();
+  await expect(page.getByLabel('Question')).toBeFocused();
+  for (const [at, text] of ['Supper?', 'Soup', 'Fish'].entries()) {
+    await page.keyboard.type(text);
+    await page.keyboard.press('Enter');
+    await expect(page.getByLabel(`Choice ${at + 1}`, { exact: true })).toBeFocused();
+  }
+  await page.keyboard.type('Rice');
+  await page.mouse.click(2, 2);
+  await expect(page.getByRole('dialog')).toBeVisible();
+  await page.keyboard.press('Escape');
+  await page.reload();
+  await open();
+  await expect(page.getByLabel('Question')).toHaveValue('Supper?');
+  expect([await choices(), gateways.messages]).toEqual([['Soup', 'Fish', 'Rice'], []]);
+  await page.getByRole('button', { name: 'Cancel' }).click();
+  await open();
+  await expect(page.getByLabel('Question')).toHaveValue('');
+});
+
+test('a tap outside closes a dialog only if nothing was typed in it', async ({ page }) => {
+  await page.getByRole('button', { name: 'New room' }).click();
+  await page.getByLabel('Name', { exact: true }).fill('attic');
+  await page.mouse.click(2, 2);
+  await expect(page.getByLabel('Name', { exact: true })).toHaveValue('attic');
+  await page.getByLabel('Name', { exact: true }).clear();
+  await page.mouse.click(2, 2);
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+});

@@ -1,6 +1,7 @@
 <script lang="ts">
-  import { tick } from 'svelte';
+  import { tick, untrack } from 'svelte';
   import { MAX_CHOICES } from '../../lib/chat/content.ts';
+  import { draftStore, readPollDraft, savePollDraft } from '../../lib/chat/drafts.ts';
   import { pollFrom, TOO_MANY_CHOICES } from '../../lib/polls/form.ts';
   import { MIN_CHOICES } from '../../lib/polls/format.ts';
   import { clusterNowMs } from '../../lib/status/cluster-clock.ts';
@@ -14,12 +15,36 @@
 
   let { room, onsend }: { room: string; onsend: () => void } = $props();
   const emptyChoice = () => ({ label: '', places: '' });
-  let question = $state('');
-  let choices = $state([emptyChoice(), emptyChoice()]);
-  let deadline = $state('');
+  /** The dialog's properties may be gone by the time that it closes. */
+  const draftRoom = untrack(() => room);
+  const draft = readPollDraft(draftRoom, draftStore());
+  let question = $state(draft?.question ?? '');
+  let choices = $state([...(draft?.choices ?? [emptyChoice(), emptyChoice()])]);
+  let deadline = $state(draft?.deadline ?? '');
   let errorText = $state('');
   let list = $state<HTMLElement | null>(null);
   let deadlineField = $state<HTMLInputElement | null>(null);
+
+  const keep = () => savePollDraft(draftRoom, { question, choices, deadline }, draftStore());
+
+  function discard() {
+    savePollDraft(draftRoom, null, draftStore());
+    view.dismiss();
+  }
+
+  /** Enter leads to the next choice. Only the button sends, because a poll cannot be edited. */
+  function keyed(event: KeyboardEvent, next = choices.length + 1) {
+    // Safari marks the Enter that ends an IME composition only by this key code.
+    if (event.key !== 'Enter' || event.isComposing || event.keyCode === 229) {
+      return;
+    }
+    event.preventDefault();
+    if (next < choices.length) {
+      void focusChoice(next);
+    } else if (next === choices.length && choices.at(-1)?.label !== '') {
+      add();
+    }
+  }
 
   async function focusChoice(at: number) {
     await tick();
@@ -36,6 +61,7 @@
 
   function remove(at: number) {
     choices.splice(at, 1);
+    keep();
     errorText = '';
     void focusChoice(Math.min(at, choices.length - 1));
   }
@@ -51,16 +77,24 @@
     } else {
       onsend();
       sendPoll(chat, chat.rooms.room(room), poll);
-      view.dismiss();
+      discard();
     }
   }
 </script>
 
 <Dialog title="New poll">
-  <form onsubmit={send} style:display="contents" novalidate>
+  <form onsubmit={send} oninput={keep} style:display="contents" novalidate>
     <div>
       <label class="name" for="poll-question">Question</label>
-      <input class="field" id="poll-question" dir="auto" bind:value={question} autocomplete="off" data-first />
+      <input
+        class="field"
+        id="poll-question"
+        dir="auto"
+        bind:value={question}
+        onkeydown={(event) => keyed(event, 0)}
+        autocomplete="off"
+        data-first
+      />
     </div>
     <fieldset class="new-choices">
       <legend>Choices</legend>
@@ -73,6 +107,7 @@
               aria-label="Choice {at + 1}"
               placeholder="Choice {at + 1}"
               bind:value={choice.label}
+              onkeydown={(event) => keyed(event, at + 1)}
               autocomplete="off"
             />
             <input
@@ -81,6 +116,7 @@
               aria-label="Places for choice {at + 1}"
               placeholder="Places"
               bind:value={choice.places}
+              onkeydown={(event) => keyed(event, at + 1)}
               autocomplete="off"
             />
             {#if choices.length > MIN_CHOICES}
@@ -96,7 +132,14 @@
     </fieldset>
     <div>
       <label class="name" for="poll-deadline">Deadline (optional)</label>
-      <input class="field" id="poll-deadline" type="datetime-local" bind:this={deadlineField} bind:value={deadline} />
+      <input
+        class="field"
+        id="poll-deadline"
+        type="datetime-local"
+        bind:this={deadlineField}
+        bind:value={deadline}
+        onkeydown={keyed}
+      />
     </div>
     <p class="t13 dim">
       Votes are not secret: everybody in this room sees who chose what. Somebody with two user names can vote twice. You cannot
@@ -104,7 +147,7 @@
     </p>
     {#if errorText !== ''}<p role="alert">{errorText}</p>{/if}
     <div class="ends">
-      <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+      <button type="button" class="btn" onclick={discard}>Cancel</button>
       <button class="btn main">Send the poll</button>
     </div>
   </form>

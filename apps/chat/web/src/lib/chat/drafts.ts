@@ -1,6 +1,7 @@
 /** Stores each room's draft, so that a reload does not lose unsent text. */
 
 import { isInstalled } from '../browser/home-screen.ts';
+import type { PollForm } from '../polls/form.ts';
 import { scoped } from '../storage/scope.ts';
 
 type Drafts = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>;
@@ -15,8 +16,9 @@ export type Edit = { index: number; text: string; isOpen: boolean };
 const textPlace = (room: string) => scoped(`outvote.draft.${room}`);
 const replyPlace = (room: string) => scoped(`outvote.reply.${room}`);
 const editPlace = (room: string) => scoped(`outvote.edit.${room}`);
+const pollPlace = (room: string) => scoped(`outvote.poll-draft.${room}`);
 
-const KINDS = ['draft', 'draft-told', 'reply', 'open-room'];
+const KINDS = ['draft', 'draft-told', 'reply', 'open-room', 'poll-draft'];
 
 const draftNamesIn = (store: Storage) =>
   Object.keys(store).filter((name) => KINDS.some((kind) => name.startsWith(scoped(`outvote.${kind}.`))));
@@ -75,6 +77,15 @@ export function readEdit(room: string, store: Drafts): Edit | null {
 
 export function saveEdit(room: string, edit: Edit | null, store: Drafts): void {
   keep(editPlace(room), edit === null ? '' : `${edit.index} ${edit.isOpen ? 'open' : 'aside'} ${edit.text}`, store);
+}
+
+/** Returns the poll that the user has begun in this room, and neither sent nor cancelled. */
+export function readPollDraft(room: string, store: Drafts): PollForm | null {
+  return JSON.parse(store.getItem(pollPlace(room)) ?? 'null') as PollForm | null;
+}
+
+export function savePollDraft(room: string, form: PollForm | null, store: Drafts): void {
+  keep(pollPlace(room), form === null ? '' : JSON.stringify(form), store);
 }
 
 /** The room that this tab had open last. `person` is the user's key. */
