@@ -1,10 +1,12 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
+  import { MediaQuery } from 'svelte/reactivity';
   import type { Row } from '../lib/chat/albums.ts';
   import { isProvisional, provisionalIndex } from '../lib/chat/order.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { describeFile } from '../lib/chat/titles.ts';
   import { placeOf, startOf } from '../lib/browser/rows.ts';
+  import { seenRows } from '../lib/browser/seen-rows.ts';
   import { plural } from '../lib/text/english.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
@@ -12,7 +14,7 @@
   import type { Room } from '../state/room.svelte.ts';
   import { asDeleted, type WaitingRow } from '../state/unconfirmed/waiting-row.ts';
   import { VisibleRows } from '../state/visible-rows.ts';
-  import { view } from '../state/view.svelte.ts';
+  import { PHONE, view } from '../state/view.svelte.ts';
   import { Viewport } from '../state/viewport.svelte.ts';
   import Empty from './Empty.svelte';
   import Icon from './Icon.svelte';
@@ -91,8 +93,22 @@
     return next < room.entries.first && info !== undefined ? Math.max(loaded, chat.rooms.unread(info)) : loaded;
   });
 
+  const phone = new MediaQuery(PHONE, false);
+  /** On a phone every dialog covers the messages, and elsewhere a picture or a video does. */
+  let isCovered = $derived(view.dialog !== null && (phone.current || ['picture', 'video'].includes(view.dialog.kind)));
+  let isOnScreen = $derived(visibility === 'visible' && viewport.height > 0 && !isCovered);
+  /**
+   * A read position covers all earlier messages. It therefore stays until the first unread message
+   * has been on the screen, or the user has chosen to move on.
+   */
+  let isAwaitingFirstNew = true;
+  /** The number of queries for what has arrived while the messages were off the screen. */
+  let catchingUp = $state(0);
+
   let idleTimer: ReturnType<typeof setTimeout> | undefined;
   let checkedAtMs = 0;
+  /** Whether the user has touched the list. Until then, only the browser can have scrolled it. */
+  let isSteered = false;
 
   /** Handles scrolling. It runs once per frame while the user scrolls. */
   function scrolled() {
@@ -103,7 +119,8 @@
     viewport.scrolled(scrollTop, !room.hasLater && scrollHeight - scrollTop - clientHeight < NEAR);
     room.isFollowed = viewport.isAtEnd;
     loadMore();
-    if (Date.now() - checkedAtMs > POLL_MS) {
+    isAwaitingFirstNew &&= !(viewport.isMoving && isSteered);
+    if (viewport.isMoving && Date.now() - checkedAtMs > POLL_MS) {
       updateVisible();
     }
     clearTimeout(idleTimer);
@@ -128,17 +145,58 @@
   function updateVisible() {
     checkedAtMs = Date.now();
     visibleRows.update(viewport.shown, viewport.isMoving);
-    if (visibility === 'visible' && viewport.height > 0 && room.isLoaded) {
-      chat.rooms.reading.markRead(
-        room.name,
-        (viewport.isAtEnd && !room.hasLater ? room.entries.newest : endOf(viewport.lowest)) + 1,
-      );
-      if (viewport.isAtEnd) {
-        const others = pending.filter(({ key }) => key !== chat.me).map(({ index }) => index);
-        void (chat.announced.add(room.name, others, true) && chat.notifier.follow());
+    if (!isOnScreen || !room.isLoaded || scroller === null || catchingUp > 0) {
+      return;
+    }
+    const seen = seenRows(scroller);
+    isAwaitingFirstNew &&= isNewEarlier || (firstNew === undefined ? !hasLatest() : !seen.includes(firstNew));
+    if (isAwaitingFirstNew) {
+      return;
+    }
+    const last = seen.at(-1);
+    const isAllSeen = !room.hasLater && last === items.at(-1)?.index;
+    const lowest = isAllSeen ? room.entries.newest : endOf(viewport.shown.find(({ index }) => index === last));
+    chat.rooms.reading.markRead(room.name, lowest + 1);
+    if (viewport.isAtEnd) {
+      const others = pending.filter(({ key }) => key !== chat.me).map(({ index }) => index);
+      void (chat.announced.add(room.name, others, true) && chat.notifier.follow());
+    }
+  }
+
+  /** Returns false while the unread messages that the room list knows of are still loading. */
+  const hasLatest = () => room.firstNew === null || room.entries.newest >= (chat.rooms.info(room.name)?.latest?.index ?? -1);
+
+  /** Moves the line "New" to the first unread message, and shows it instead of the end. */
+  function returnToUnread() {
+    const next = chat.rooms.reading.next(room.name);
+    if (viewport.isAtEnd && unreadFrom(recent, next).length > 0) {
+      room.firstNew = next;
+      isAwaitingFirstNew = true;
+      if (firstNew !== undefined && wanted === undefined) {
+        viewport.keep(firstNew, BELOW);
       }
     }
   }
+
+  /** A device that has slept learns only now what it has missed. */
+  async function catchUp() {
+    catchingUp += 1;
+    returnToUnread();
+    await room.refresh();
+    returnToUnread();
+    catchingUp -= 1;
+  }
+
+  const hasTarget = untrack(() => view.target?.room === room.name);
+  let wasOnScreen = false;
+  $effect(() => {
+    if (isOnScreen) {
+      isSteered = false;
+      // A room that has just opened is up to date, unless a notification has woken the device.
+      void untrack(() => (wasOnScreen || hasTarget || (room.isLoaded && news > 0 && room.firstNew === null)) && catchUp());
+      wasOnScreen = true;
+    }
+  });
 
   function loadMore() {
     if (room.isLoading) {
@@ -152,6 +210,7 @@
   }
 
   export async function toEnd() {
+    isAwaitingFirstNew = false;
     wanted = undefined;
     room.closeWindow();
     viewport.follow();
@@ -161,6 +220,7 @@
 
   /** Scrolls by a little less than the list's height, so that a line or two stay in view. */
   export function turnPage(direction: -1 | 1) {
+    isSteered = true;
     scroller?.scrollBy({ top: direction * 0.875 * scroller.clientHeight });
   }
 
@@ -235,7 +295,8 @@
       room.composer.leaving,
       room.isLoading,
       room.error,
-      visibility,
+      isOnScreen,
+      catchingUp,
     ];
     untrack(() => {
       place();
@@ -264,7 +325,7 @@
   $effect(() => {
     if (!hasStarted && room.isLoaded && items.length > 0) {
       // The first unread message may arrive only when the offline copy is replaced.
-      hasStarted = room.savedMs === null || room.firstNew !== null;
+      hasStarted = (room.savedMs === null || room.firstNew !== null) && (firstNew !== undefined || hasLatest());
       untrack(() => firstNew !== undefined && viewport.keep(firstNew, BELOW));
     }
   });
@@ -291,6 +352,7 @@
     const item = items[at] ?? pending[at - items.length];
     if (item !== undefined) {
       wanted = undefined;
+      isAwaitingFirstNew = false;
       void (at < items.length ? viewport.reveal(item.index) : viewport.follow());
       await tick();
       focusRow(item.index);
@@ -298,6 +360,7 @@
   }
 
   function keyed(event: KeyboardEvent) {
+    isSteered = true;
     const isOnRow =
       event.target instanceof HTMLElement && (event.target === scroller || event.target.dataset['row'] !== undefined);
     if (!isOnRow || event.ctrlKey || event.metaKey || event.altKey) {
@@ -365,6 +428,7 @@
   }
 
   function pressed(event: PointerEvent) {
+    isSteered = true;
     wanted = undefined;
     const photo = (event.target as Element).closest<HTMLElement>('[data-photo]')?.dataset['photo'];
     const index = photo === undefined ? indexOf(event.target) : Number(photo);
@@ -390,6 +454,7 @@
   bind:clientWidth={width}
   bind:clientHeight={viewport.height}
   onscroll={scrolled}
+  onwheel={() => (isSteered = true)}
   onkeydown={keyed}
   onpointerover={over}
   onpointerleave={() => ([active, pointed] = [null, undefined])}

@@ -86,11 +86,6 @@ export class Viewport<T extends { index: number }> {
     return this.#anchor === null;
   }
 
-  /** The lowest visible row. */
-  get lowest(): T | undefined {
-    return this.#layout.items[this.#rows.at(this.edge + this.height)];
-  }
-
   /** Handles a scroll event with the new scroll offset. */
   scrolled(top: number, isAtEnd: boolean): void {
     if (Math.abs(top - this.top) <= 1) {

@@ -112,6 +112,11 @@ export class EncryptedRoom {
     return Math.min(this.#indexOf(Math.min(oldest, this.firstKey)), ...this.reported.keys());
   }
 
+  /** Returns the index of the first entry that a member's roster entry covers. */
+  firstIndexOf(person: string): number {
+    return this.#indexOf(this.checked.seats.find((entry) => entry.person === person)?.firstKey ?? Infinity);
+  }
+
   #indexOf(rotation: number): number {
     return rotation > 1 ? (this.checked.rotations[rotation - 1]?.index ?? Infinity) : 0;
   }

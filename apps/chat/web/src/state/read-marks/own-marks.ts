@@ -3,6 +3,7 @@
 import type { RoomInfo } from '../../lib/chat/rooms.ts';
 import type { MarkChecks } from '../../lib/read-marks/checks.ts';
 import { type ReadMark, signMark } from '../../lib/read-marks/format.ts';
+import { PrivatePositions } from '../../lib/read-marks/private-positions.ts';
 import { isMarkDue, type MarkTable } from '../../lib/read-marks/table.ts';
 import type { MarkTransport } from '../../lib/read-marks/transport.ts';
 import { clusterNowMs } from '../../lib/status/cluster-clock.ts';
@@ -19,6 +20,7 @@ export class OwnMarks {
   readonly #chat: Chat;
   readonly #table: MarkTable;
   readonly #transport: MarkTransport;
+  readonly #private: PrivatePositions;
   readonly #checks: Pick<MarkChecks, 'isRevoked'>;
   /** The user's last keystroke in a message that has not been sent or cleared since. */
   #keystroke: { room: string; atMs: number } | null = null;
@@ -34,6 +36,7 @@ export class OwnMarks {
     this.#table = table;
     this.#transport = transport;
     this.#checks = checks;
+    this.#private = new PrivatePositions(chat.devices.place('read-privately'));
   }
 
   setTyping(room: string | null): void {
@@ -53,6 +56,9 @@ export class OwnMarks {
       if (next > (this.#adopted.get(name) ?? 0)) {
         const isPartlyRead = next > rooms.reading.next(name) && next < nextIndex;
         this.#adopted.set(name, next);
+        if (next > rooms.reading.next(name) && !marks.some((mark) => mark.isShared && mark.next >= next)) {
+          this.#private.keep([[name, { next, waiting: null }]]);
+        }
         rooms.readElsewhere(name, next);
         if (isPartlyRead) {
           // The replicas count the messages that remain unread.
@@ -71,6 +77,20 @@ export class OwnMarks {
         void notifier.follow();
       }
     }
+  }
+
+  /** U29: while read marks are switched off, records the positions that must never be shared. */
+  keepPrivate(): void {
+    const { me, rooms, userProfiles } = this.#chat;
+    if (userProfiles !== null && userProfiles.revision !== null && !userProfiles.sharesReading(me)) {
+      this.#private.keep(rooms.list.map(({ name }) => [name, this.#positionIn(name)]));
+    }
+  }
+
+  #positionIn(room: string): Pick<ReadMark, 'next' | 'waiting'> {
+    const { announced, me, rooms, unconfirmed } = this.#chat;
+    const seen = unconfirmed.inbox?.rowsOf(room, []).findLast(({ index, key }) => key !== me && announced.isRead(index));
+    return { next: rooms.reading.seenNext(room), waiting: (seen && withdrawalOf(seen)) ?? null };
   }
 
   /** Sends the most urgent mark, if one is due and the pause since the last one has passed. */
@@ -93,13 +113,16 @@ export class OwnMarks {
   }
 
   #dueIn({ name: room, role }: RoomInfo, nowMs: number): ReadMark | null {
-    const { announced, device, me, rooms, unconfirmed, userProfiles } = this.#chat;
+    const { device, me, userProfiles } = this.#chat;
     const known = this.#marksIn(room);
     // U32: somebody who has not joined a room stays unseen there.
-    const isShared = role !== null && userProfiles?.sharesReading(me) === true;
-    const isTyping = isShared && this.#keystroke?.room === room && nowMs - this.#keystroke.atMs < TYPING_MS;
-    const seen = unconfirmed.inbox?.rowsOf(room, []).findLast(({ index, key }) => key !== me && announced.isRead(index));
-    const wanted = { device, next: rooms.reading.seenNext(room), waiting: (seen && withdrawalOf(seen)) ?? null, isShared };
+    const isSharing = role !== null && userProfiles?.sharesReading(me) === true;
+    const isTyping = isSharing && this.#keystroke?.room === room && nowMs - this.#keystroke.atMs < TYPING_MS;
+    if (isTyping) {
+      this.#private.release(room);
+    }
+    const position = this.#positionIn(room);
+    const wanted = { device, ...position, isShared: isSharing && !this.#private.covers(room, position) };
     const typingSentMs = this.#typingSentMs.get(room);
     const isTypingDue = isTyping ? nowMs - (typingSentMs ?? -Infinity) >= TYPING_MS : typingSentMs !== undefined;
     if (!isTypingDue && !isMarkDue(wanted, known)) {

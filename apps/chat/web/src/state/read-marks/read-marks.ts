@@ -70,6 +70,7 @@ export class ReadMarks {
     const info = rooms.info(rooms.current?.name ?? '');
     this.#isIdle = isIdle;
     this.#own.adopt();
+    this.#own.keepPrivate();
     if (rooms.list.length > 0 && (!isIdle || this.#listings.own.state !== `${connection}`)) {
       void this.#relist('own', `${connection}`, () => this.#listOwn());
     }
@@ -173,8 +174,10 @@ export class ReadMarks {
   }
 
   #readersIn(room: string): Reader[] {
+    const encrypted = this.#chat.encryption.known(room);
     return positionsOf(this.#shown(this.#table.marksIn(room))).map((position) => ({
       ...position,
+      first: encrypted?.firstIndexOf(position.user) ?? 0,
       confirmed: position.waiting.flatMap((withdrawal) => this.#confirmations.indexOf(withdrawal) ?? []),
     }));
   }

@@ -5,8 +5,11 @@ import type { UnconfirmedRequest } from '../../lib/chat/unconfirmed-request.ts';
 import { withdrawalIndex } from '../../lib/chat/withdrawal.ts';
 import type { WaitingRow } from '../unconfirmed/waiting-row.ts';
 
-/** A position whose `confirmed` has the indexes that its `waiting` messages have got since. */
-export type Reader = { user: string; next: number; waiting: readonly number[]; confirmed: readonly number[] };
+/**
+ * A position whose `confirmed` has the indexes that its `waiting` messages have got since. The user
+ * cannot read the entries before `first`.
+ */
+export type Reader = { user: string; first: number; next: number; waiting: readonly number[]; confirmed: readonly number[] };
 
 /** G75: returns the number by which a mark names an unconfirmed message, once it is signed. */
 export function withdrawalOf({ waiting: { own, identity } }: WaitingRow): number | undefined {
@@ -17,7 +20,8 @@ export function withdrawalOf({ waiting: { own, identity } }: WaitingRow): number
 }
 
 /** U34: returns true if the user has read this confirmed entry. */
-export const hasRead = ({ next, confirmed }: Reader, index: number) => index < next || confirmed.includes(index);
+export const hasRead = ({ first, next, confirmed }: Reader, index: number) =>
+  (first <= index && index < next) || confirmed.includes(index);
 
 /**
  * Returns the users by the index of the last row that they have read. Nobody is listed at their own
