@@ -7,7 +7,6 @@
   import Rooms from './Rooms.svelte';
   import Welcome from './Welcome.svelte';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
-  import { clearInstalledDrafts } from '../lib/chat/drafts.ts';
   import { isAppStorable } from '../lib/browser/service-worker.ts';
   import { loadStage } from '../stage/panel.ts';
   import { blocked } from '../state/blocked.svelte.ts';
@@ -91,7 +90,10 @@
   $effect(() => {
     if (chat.devices.isRevoked) {
       void chat.offlineCopy.then((copy) => copy?.clear());
-      clearInstalledDrafts();
+      // Messages of an earlier visit may appear in the outbox later.
+      void chat.sender.waiting.map(({ isOver }) => isOver);
+      const { parts } = lazy;
+      untrack(() => parts?.forgetContent(chat));
     }
   });
 

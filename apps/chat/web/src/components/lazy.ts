@@ -64,3 +64,4 @@ export { statusChanges } from '../lib/status/status-changes.ts';
 export * as audit from 'outvote-client/audit';
 export { default as Waiting } from './machines/Waiting.svelte';
 export { checkRemovals } from '../state/encryption/removals.ts';
+export { forgetContent } from '../state/devices/revoked.ts';

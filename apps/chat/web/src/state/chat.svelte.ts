@@ -375,7 +375,8 @@ export class Chat {
       return;
     }
     if (this.invitationFlow.read(this.committee.cluster)) {
-      void this.#arrive();
+      // A revoked browser keeps the invitation in its address, until its user has signed out.
+      void (this.devices.isRevoked || this.#arrive());
     } else if (!this.isOutside) {
       showRoom(this, namedRoom());
     }

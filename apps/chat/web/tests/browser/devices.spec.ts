@@ -238,6 +238,10 @@ test('a second device is linked with a code, and a lost device is revoked', asyn
   await expect(otherTab.getByRole('button', { name: 'Your profile, Mira' })).toBeVisible();
   await otherTab.close();
 
+  const stored = (page: Page) => page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
+  await phone.evaluate(() => (location.hash = 'lobby'));
+  await composer(phone).fill('half a thought');
+  expect(await stored(phone)).toMatch(new RegExp(`(?=.*half a thought)(?=.*${ROOM})`));
   await press(laptop, /^Your profile/);
   await expect(rowsOfDevices(laptop)).toHaveCount(4);
   await press(laptop, 'Remove Safari on an iPhone');
@@ -256,6 +260,16 @@ test('a second device is linked with a code, and a lost device is revoked', asyn
   await laptop.reload();
   await expect(lines(laptop, 'from the phone').locator('.mine')).toBeVisible();
   await post(laptop, 'after the loss');
+
+  expect(await stored(phone)).not.toMatch(new RegExp(`half a thought|${ROOM}`));
+  await press(kim, 'Sign out');
+  await press(kim, 'Delete the keys');
+  await expect(heading(kim)).not.toHaveText('This device was removed');
+  await phone.evaluate((hash) => (location.hash = hash), new URL(await linkOf(laptop)).hash);
+  await expect(phone.getByRole('alert')).toContainText('To join under a new name');
+  await look(phone, 'struck-off-invited');
+  await press(phone, 'Sign out and join');
+  await register(phone, 'Nell');
 });
 
 test('the recovery code restores the account, also on other machines, and its use is always reported', async ({

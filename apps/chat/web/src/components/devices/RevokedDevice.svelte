@@ -8,11 +8,10 @@
   import { list } from '../../lib/text/english.ts';
   import { getChat } from '../../state/context.ts';
   import { changeList } from '../../state/devices/changes.ts';
+  import { forgetThisDevice } from '../../state/devices/sign-out.ts';
+  import PasteInvitation from '../PasteInvitation.svelte';
 
-  /**
-   * The screen of a revoked device. It deletes no keys, because a thief with one phone could
-   * otherwise wipe all the other devices.
-   */
+  /** The screen of a revoked device. It deletes the keys only if its user signs out. */
   const chat = getChat();
   const { devices } = chat;
   let { own, lists, mine } = $derived(devices);
@@ -42,6 +41,8 @@
   let voters = $derived(remaining.filter(({ key, isCode }) => !isCode && lists?.hasVote(key, chat.source.nowUs) === true));
   let canUndo = $derived(voters.length > 1 && voters.some(({ key }) => key === chat.device));
   let message = $state('');
+  let isSigningOut = $state(false);
+  let isInvited = $derived(chat.invitationFlow.invitation !== null);
 
   async function undo() {
     const wanted = restoreList;
@@ -52,16 +53,31 @@
 <h1>This device was removed</h1>
 <p class="lead">
   {#if by?.isCode === true}Your recovery code{:else}<bdi>{deviceName(by ?? { label: '' })}</bdi>{/if} removed it
-  {fullTime(own?.revocation?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Its keys were not
-  deleted.
+  {fullTime(own?.revocation?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Its messages and drafts
+  were deleted, but not its keys.
   {#if use !== undefined}Your recovery code was used by <bdi>{user}</bdi>, {fullTime(use.timeUs)}.{/if}
 </p>
+{#if isSigningOut || isInvited}
+  <p class="lead" role="alert">
+    {isInvited ? 'To join under a new name, sign out first.' : ''} Signing out deletes the keys, so this device can no longer help to
+    undo the removal.
+  </p>
+{:else}
+  <PasteInvitation />
+{/if}
 <div class="ways">
   <button class="btn" onclick={() => devices.turn('device')}>Link this device</button>
   <button class="btn" onclick={() => devices.turn('code')}>Use a recovery code</button>
+  {#if isSigningOut || isInvited}
+    <button class="btn main" onclick={async () => (message = await forgetThisDevice(chat))}>
+      {isInvited ? 'Sign out and join' : 'Delete the keys'}
+    </button>
+  {:else}
+    <button class="btn" onclick={() => (isSigningOut = true)}>Sign out</button>
+  {/if}
   {#if canUndo}<button class="btn" aria-describedby="about-undo" onclick={undo}>That was not me</button>{/if}
 </div>
-<p class="answer" role="status">{escapeName(message)}</p>
+<p class="answer" role="status">{escapeName(message || chat.invitationFlow.errorText)}</p>
 {#if canUndo}
   <small id="about-undo">
     If you press “That was not me” on two of your devices, only these stay linked: <bdi>{list(remaining.map(deviceName))}</bdi>.

@@ -29,13 +29,9 @@ const draftNamesIn = (store: Storage) =>
  */
 export const draftStore = (): Storage => (isInstalled() ? localStorage : sessionStorage);
 
-export function clearInstalledDrafts(): void {
-  draftNamesIn(localStorage).forEach((name) => localStorage.removeItem(name));
-}
-
-/** Deletes this tab's state and the installed app's drafts, when the browser changes its user. */
+/** Deletes this tab's state and the installed app's drafts, when the browser loses its user. */
 export function clearDrafts(): void {
-  clearInstalledDrafts();
+  draftNamesIn(localStorage).forEach((name) => localStorage.removeItem(name));
   sessionStorage.clear();
 }
 

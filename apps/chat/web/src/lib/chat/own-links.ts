@@ -36,6 +36,10 @@ export class OwnLinks {
     return this.#all.find((link) => link.key === key);
   }
 
+  clear(): void {
+    localStorage.removeItem(this.#place);
+  }
+
   /** Stores a link, replacing any earlier record with the same key. */
   keep(link: OwnLink): void {
     const others = this.#all.filter(({ key }) => key !== link.key);

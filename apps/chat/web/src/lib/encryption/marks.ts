@@ -85,6 +85,15 @@ export class Marks {
     }
   }
 
+  /** Deletes every room's title, and keeps the records that prevent a downgrade. */
+  forgetTitles(): void {
+    for (const place of Object.keys(localStorage).filter((name) => name.startsWith(this.#prefix))) {
+      saveSetting(place, { ...(readSetting(place) as Mark | null), title: undefined });
+    }
+    this.#known.clear();
+    this.#news.value = {};
+  }
+
   accept(room: string, accepted = this.of(room)?.accepted ?? 0): void {
     this.set(room, { accepted });
   }

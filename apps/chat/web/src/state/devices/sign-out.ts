@@ -39,7 +39,8 @@ export async function forgetThisDevice(chat: Chat): Promise<string> {
     return `${errorMessageOf(error)} Clear this site’s data in the browser’s settings.`;
   }
   saveSetting(chat.devices.place('replaced'), 'signed-out');
-  history.replaceState(null, '', location.pathname + location.search);
+  const invitation = chat.invitationFlow.invitation === null ? '' : location.hash;
+  history.replaceState(null, '', location.pathname + location.search + invitation);
   forceReload();
   return '';
 }
