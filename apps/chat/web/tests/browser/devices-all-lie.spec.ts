@@ -227,7 +227,7 @@ test('recovery refuses a copied key and asks before it removes a device, and the
   expect(listed.devices.find(({ key }) => key === signedOut)?.removed_by).toBe(signedOut);
 
   await press(page, /^Sign out/);
-  await expect(page.getByRole('dialog')).toContainText('This is your only device, and you have no recovery code.');
+  await expect(page.getByRole('dialog')).toContainText('This is your only device, and you have saved no recovery code.');
   await expect(page.getByRole('button', { name: 'Sign out', exact: true })).toBeDisabled();
   await look(page, 'sign-out-last-phone');
   await page.getByRole('checkbox').check();

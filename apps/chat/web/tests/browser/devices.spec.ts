@@ -283,11 +283,20 @@ test('the recovery code restores the account, also on other machines, and its us
   await phone.setViewportSize(PHONE.viewport);
   await phone.reload();
   await press(phone, 'Get a recovery code');
-  const code = await signsOn(phone, 28);
+  await signsOn(phone, 28);
   await look(phone, 'recovery-phone');
   await press(phone, 'I have written it down');
   await expect(phone.getByRole('dialog')).toBeHidden();
   await expect(phone.locator('.slot')).not.toContainText('If you lose this device');
+  // A code works although its dialog was only closed, but the reminder returns.
+  await press(phone, /^Back to the rooms/);
+  await press(phone, /^Your profile/);
+  await press(phone, /^Recovery code/);
+  await press(phone, 'Make a new code');
+  const code = await signsOn(phone, 28);
+  await press(phone, 'Close');
+  await row(phone).click();
+  await expect(phone.locator('.slot')).toContainText('If you lose this device');
   expect(await phone.evaluate(() => JSON.stringify([localStorage, sessionStorage]))).not.toContain(code);
   const [context, address] = [phone.context(), phone.url()];
   await phone.close();

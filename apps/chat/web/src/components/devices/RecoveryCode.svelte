@@ -12,8 +12,8 @@
   const { devices } = chat;
 
   /**
-   * The recovery code is generated in the browser and never stored. It is activated only after the
-   * user has written it down.
+   * The recovery code is generated in the browser and never stored. It is shown only once it works,
+   * because the user may copy it and close the dialog in any way.
    */
   const code = newRecoveryCode();
   const old = devices.listed.find(({ isCode }) => isCode);
@@ -23,20 +23,28 @@
    */
   let isTooNew = $derived(devices.others.length > 0);
   let isAsking = $state(old !== undefined);
-  let isBusy = $state(false);
+  let isActive = $state(false);
   let errorText = $state('');
 
-  async function keep(then: () => void) {
-    isBusy = true;
+  async function activate() {
+    isAsking = false;
+    errorText = '';
+    devices.setCodeUnsaved(true);
     errorText = await listCode(chat, code);
-    isBusy = false;
-    if (errorText === '' && view.dialog?.kind === 'recovery') {
-      then();
-    }
+    isActive = errorText === '';
+  }
+
+  function saved(then: () => void) {
+    devices.setCodeUnsaved(false);
+    then();
+  }
+
+  if (old === undefined) {
+    void activate();
   }
 </script>
 
-<Dialog title={isAsking ? 'Make a new recovery code?' : 'Your recovery code'} kind="recovery" step={String(isAsking)}>
+<Dialog title={isAsking ? 'Make a new recovery code?' : 'Your recovery code'} kind="recovery" step="{isAsking} {isActive}">
   {#if isAsking}
     <p>Your recovery code is not stored, so it cannot be shown again. You can make a new one.</p>
     {#if devices.lists?.hasVote(old?.key ?? '', chat.source.nowUs) === true}
@@ -44,8 +52,13 @@
     {/if}
     <div class="ends">
       <button class="btn" onclick={() => view.dismiss()}>Cancel</button>
-      <button class="btn main" onclick={() => (isAsking = false)}>Make a new code</button>
+      <button class="btn main" onclick={activate}>Make a new code</button>
     </div>
+  {:else if errorText !== ''}
+    <p role="alert">{escapeName(errorText)}</p>
+    <div class="ends"><button class="btn main" onclick={activate}>Try again</button></div>
+  {:else if !isActive}
+    <p role="status">Please wait while the recovery code is given access to your rooms.</p>
   {:else}
     <CodeDisplay signs={code} kind="long" />
     <p>If you lose all your devices, this code restores your account, your rooms and your messages.</p>
@@ -57,15 +70,9 @@
         steals one of them can remove this code permanently.
       </p>
     {/if}
-    <p class="screen t13 dim" role="status">
-      {escapeName(errorText) ||
-        (isBusy
-          ? 'Please wait while the recovery code is given access to your rooms.'
-          : 'The code works once you press one of these buttons.')}
-    </p>
     <div class="ends">
-      <button class="btn" disabled={isBusy} onclick={() => keep(() => print())}>Print</button>
-      <button class="btn main" disabled={isBusy} onclick={() => keep(() => view.dismiss())}>I have written it down</button>
+      <button class="btn" onclick={() => saved(() => print())}>Print</button>
+      <button class="btn main" onclick={() => saved(() => view.dismiss())}>I have written it down</button>
     </div>
   {/if}
 </Dialog>

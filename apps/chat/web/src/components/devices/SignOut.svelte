@@ -10,8 +10,7 @@
   const chat = getChat();
   const { devices } = chat;
   const name = escapeName(chat.name ?? '');
-  let hasCode = $derived(devices.listed.some(({ isCode }) => isCode));
-  let isLastAccess = $derived(devices.others.length === 0 && !hasCode);
+  let isLastAccess = $derived(devices.others.length === 0 && !devices.hasCode);
   let isAccepted = $state(false);
   let isBusy = $state(false);
   let errorText = $state('');
@@ -32,7 +31,7 @@
     {#if chat.hasDevices && devices.lists === null}
       <b>Your devices could not be checked.</b> Without another device or a recovery code,
     {:else}
-      <b>This is your only device, and you have no recovery code.</b> If you sign out,
+      <b>This is your only device, and you have saved no recovery code.</b> If you sign out,
     {/if}
     you permanently lose the account <bdi>{name}</bdi> and your private rooms.
   </p>

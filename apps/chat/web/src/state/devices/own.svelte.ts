@@ -52,6 +52,8 @@ export class OwnDevices {
   #keptUs = $state.raw<Record<string, number>>({});
   /** The result of `#countVisit`, which decides whether this visit offers a recovery code. */
   #visit: string | null = null;
+  /** Whether the user has closed the dialog of the newest recovery code without saving the code. */
+  #isCodeUnsaved = $state(false);
   #notified = 0;
   #notebook: Promise<DeviceSync> | null = null;
 
@@ -120,6 +122,7 @@ export class OwnDevices {
       sessionStorage.clear();
     }
     this.#answered = this.#readAnswered();
+    this.#isCodeUnsaved = readSetting(this.place('code-unsaved')) === true;
     this.#keptUs = (readSetting(this.place('sleepers')) as Record<string, number> | null) ?? {};
   }
 
@@ -293,14 +296,26 @@ export class OwnDevices {
     saveSetting(this.place('sleepers'), this.#keptUs);
   }
 
+  setCodeUnsaved(isUnsaved: boolean): void {
+    this.#isCodeUnsaved = isUnsaved;
+    saveSetting(this.place('code-unsaved'), isUnsaved);
+  }
+
+  /** True if a recovery code is listed, unless the user may never have written it down. */
+  get hasCode(): boolean {
+    return !this.#isCodeUnsaved && this.listed.some(({ isCode }) => isCode);
+  }
+
   /** Whether to offer a recovery code. Owners are always asked, since others depend on them. */
   get wantsCode(): boolean {
     const { committee, rooms, ownMachine } = this.#chat;
-    if (committee.demo || this.lists === null || this.listed.some(({ isCode }) => isCode)) {
+    if (committee.demo || this.lists === null || this.hasCode) {
       return false;
     }
     const isAtRisk = !this.isPersistent || storageEvictingBrowser(navigator) !== null;
     const isDue = this.#visit === 'true' || (this.#visit === 'first' && isAtRisk);
-    return ownMachine !== null || rooms.info(LOBBY)?.role === 'owner' || (isDue && this.listed.length === 1);
+    return (
+      this.#isCodeUnsaved || ownMachine !== null || rooms.info(LOBBY)?.role === 'owner' || (isDue && this.listed.length === 1)
+    );
   }
 }
