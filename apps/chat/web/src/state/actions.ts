@@ -77,6 +77,9 @@ export function sendText(chat: Chat, room: Room, text: string): void {
   write(chat, room, { kind: 'text', text, reply: null, originalTimeUs: null });
 }
 
+const isEditPending = ({ sender }: Chat, room: Room, index: number) =>
+  sender.waiting.some(({ change }) => change?.kind === 'edit' && change.room === room.name && change.index === index);
+
 /** Sends the composer's text as a new message, a reply or an edit. */
 export function sendDraft(chat: Chat, room: Room, written: string): void {
   const text = wellFormed(written);
@@ -86,7 +89,9 @@ export function sendDraft(chat: Chat, room: Room, written: string): void {
     const before = room.entries.item(editing);
     const alreadyMentioned = before?.kind === 'message' ? mentioned(chat, before.text) : [];
     const named = mentioned(chat, text).filter((key) => !alreadyMentioned.includes(key));
-    write(chat, room, { kind: 'edit', index: editing, text }, named);
+    if (before?.kind !== 'message' || before.text !== text || isEditPending(chat, room, editing)) {
+      write(chat, room, { kind: 'edit', index: editing, text }, named);
+    }
   } else {
     keep(room, { text, reply }, write(chat, room, { kind: 'text', text, reply, originalTimeUs: null }, mentioned(chat, text)));
   }

@@ -70,9 +70,13 @@ export class View {
   #isClosing = false;
 
   open(panel: Panel, scene: string | null = null, line: MessageAddress | null = null): void {
+    if (this.panel === null) {
+      // Add a history entry, so that Back closes the panel.
+      history.pushState({ panel, isOpening: true } satisfies HistoryState, '');
+    } else {
+      history.replaceState({ ...entry(), panel } satisfies HistoryState, '');
+    }
     [this.panel, this.scene, this.line, this.isAskingMachines] = [panel, scene, line, false];
-    // Add a history entry, so that Back closes the panel.
-    history.pushState({ panel, isOpening: true } satisfies HistoryState, '');
   }
 
   close(): void {

@@ -64,6 +64,21 @@ for (const colorScheme of ['light', 'dark'] as const) {
   });
 }
 
+test('one click closes the Stage, however often it was opened', async ({ page }) => {
+  await openPage(page, gateways.url(0));
+  await register(page, 'ada');
+  await post(page, 'hello');
+  await title(page).click();
+  const before = await page.evaluate(() => history.length);
+  for (let count = 0; count < 2; count += 1) {
+    await page.locator('.slot').getByRole('button', { name: 'Watch the replay' }).click();
+  }
+  expect(await page.evaluate(() => history.length)).toBe(before);
+  await page.getByRole('button', { name: /^Close/ }).click();
+  await expect.poll(() => page.evaluate(() => history.state?.panel ?? null)).toBeNull();
+  await expect(page.locator('.panel')).toHaveCount(0);
+});
+
 test('in a narrow window, a mouse opens a message’s actions, and text follows the browser’s size', async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 760 });
   await openPage(page, gateways.url(0));

@@ -105,9 +105,13 @@ test('all users see a reply’s quote and a reaction’s count', async ({ page }
 test('an edited message keeps its earlier text behind “edited”, and a deleted message is gone', async ({ page }) => {
   await post(page, 'at sevn');
   await act(page, 'at sevn', 'Edit');
+  await composer(page).press('Enter');
+  await expect(composer(page)).toHaveValue('');
+  await act(page, 'at sevn', 'Edit');
   await composer(page).fill('at seven');
   await composer(page).press('Enter');
   await expect(lines(other, 'at seven')).toContainText('edited');
+  expect(gateways.messages, 'an unchanged text is no edit').toHaveLength(2);
   await lines(other, 'at seven').hover();
   await other.getByRole('button', { name: 'Edited. Show the original' }).click();
   await expect(other.getByRole('dialog')).toContainText('at sevn');
