@@ -26,6 +26,7 @@
 
   let { rooms, isFullWidth }: { rooms: Rooms; isFullWidth: boolean } = $props();
   let name = $derived(chat.name ?? '');
+  let listed = $derived([...rooms.list].sort((a, b) => Number(rooms.isBlocked(a)) - Number(rooms.isBlocked(b))));
   /** The room list is a single tab stop. The arrow keys move between its rooms. */
   let stop = $derived(rooms.current?.name ?? rooms.list[0]?.name);
 
@@ -107,7 +108,7 @@
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
   <nav aria-label="Rooms, latest first" onkeydown={move}>
     <ul>
-      {#each rooms.list as room (room.name)}
+      {#each listed as room (room.name)}
         {@const unread = rooms.unread(room)}
         <li>
           <a
@@ -137,7 +138,7 @@
             <p class="cut" dir={directionOf(preview(room))}>{preview(room)}</p>
             {#if unread === 0}
               <span></span>
-            {:else if rooms.mentions(room) > 0 && !blocked.has(room.direct?.key ?? '')}
+            {:else if rooms.mentions(room) > 0}
               <span class="count"><span class="sr">You are mentioned</span><span aria-hidden="true">@</span></span>
             {:else}
               <span class={['count', { quiet: notificationSettings.level(room) === 'never' }]}>

@@ -115,6 +115,11 @@
       <dt>Ordered</dt>
       <dd>in block {verdict.ordered}, then held until the sender’s previous message arrived</dd>
     {/if}
+    <dt>Checking</dt>
+    <dd>
+      Anybody with the committee file of this chat’s machines can check the saved proof offline:
+      <code>outvote receipt verify FILE --committee committee.toml</code>
+    </dd>
     <dt>Block</dt>
     <dd>{verdict.sequence}, <code>{grouped(verdict.block)}</code></dd>
     <dt>Proposed by</dt>

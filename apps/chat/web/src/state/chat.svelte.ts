@@ -36,6 +36,7 @@ import { sentence } from '../lib/text/english.ts';
 import { InvitationFlow } from './invitation-flow.svelte.ts';
 import { Attachments } from './attachments.ts';
 import { Blobs } from './blobs.svelte.ts';
+import { blocked } from './blocked.svelte.ts';
 import { Cluster } from './cluster.svelte.ts';
 import { CheckedLists } from '../lib/devices/checked-lists.ts';
 import { OwnDevices } from './devices/own.svelte.ts';
@@ -163,6 +164,7 @@ export class Chat {
     this.rooms = new Rooms(services, new Reading(clusterId), me, (room, entry) => this.notifier.notify(room, entry));
     this.announced = new Announced(clusterId);
     this.rooms.unconfirmed = (room) => this.unconfirmed.inbox?.unreadIn(room) ?? [];
+    this.rooms.isBlocked = ({ direct }) => direct !== null && blocked.has(direct.key);
     this.encryption = source.opener = new EncryptedRooms(this);
     this.rooms.appearances.encrypted = (room) => this.encryption.marks.of(room)?.title;
     this.sender = new ChatSender(client, cluster, {

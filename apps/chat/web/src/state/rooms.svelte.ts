@@ -43,6 +43,8 @@ export class Rooms {
   readonly appearances: Appearances;
   /** Returns a room's unread messages that are not confirmed yet. */
   unconfirmed: (room: string) => readonly Pick<Entry, 'notify'>[] = () => [];
+  /** Returns true for the direct messages of a person whom the user has blocked. */
+  isBlocked: (room: RoomInfo) => boolean = () => false;
   readonly #services: RoomServices;
   readonly #source: ChatSource;
   readonly #me: string;
@@ -101,7 +103,7 @@ export class Rooms {
 
   /** The number of unread messages by other people. Reactions and notes do not count. */
   unread(room: RoomInfo): number {
-    return this.#confirmedUnread(room) + this.unconfirmed(room.name).length;
+    return this.isBlocked(room) ? 0 : this.#confirmedUnread(room) + this.unconfirmed(room.name).length;
   }
 
   /** The number of unread messages that mention the user. */

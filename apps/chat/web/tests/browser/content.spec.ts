@@ -361,3 +361,11 @@ test('a message says that it waits for disk space, and is sent once there is som
   await page.unroute(/submit|unconfirmed/);
   await expect(lines(other, 'is there room?')).toBeVisible();
 });
+
+test('without a quorum, a file says that it needs the app to stay open', async ({ page }) => {
+  await Promise.all([2, 3].map((id) => gateways.stopOne(id)));
+  await page.route(/submit|unconfirmed/, (route) => route.abort());
+  await page.locator('input[type=file]').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('a') });
+  await composer(page).press('Enter');
+  await expect(waiting(page)).toContainText('Keep the app open');
+});

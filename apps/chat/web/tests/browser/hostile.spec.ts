@@ -62,6 +62,7 @@ test('gateways that tell the truth are believed', async ({ page }) => {
   await expect(checked(page)).toHaveCount(1);
   await page.getByRole('button', { name: 'Sent' }).click();
   await expect(page.getByRole('dialog')).toContainText('Three machines signed');
+  await expect(page.getByRole('dialog')).toContainText('outvote receipt verify FILE');
   await expect(page.locator('[data-vote=signed]')).toHaveText([/Machine 1/, /Machine 2/, /Machine 3/]);
 });
 

@@ -38,6 +38,14 @@ test('only its sender and its recipient can read a direct message', async ({ per
   await page.getByRole('button', { name: 'Direct message' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'grace' }).click();
   await expect(texts(page)).toHaveText(['between us']);
+
+  // The messages of a blocked person neither rise nor count.
+  await page.locator('.room-row', { hasText: 'Lobby' }).click();
+  await lines(page, 'hello').getByRole('button', { name: 'grace' }).click();
+  await page.getByRole('button', { name: /^Block grace/ }).click();
+  await post(other, 'still there?');
+  await expect(page.locator('.room-row').last()).toContainText('A hidden message');
+  await expect(page.locator('.room-row .count')).toHaveCount(0);
 });
 
 // U29, U34

@@ -63,3 +63,9 @@ test('a name keeps the marks that scripts need, but no taller stack', () => {
   }
   assert.equal(escapeName(`x${'\u0301'.repeat(7)}`), `x${'\u0301'.repeat(5)}\\u{301}\\u{301}`);
 });
+
+test('a search finds a text that has all its words, in any order', () => {
+  assert.equal(match('bring the long Rope', 'rope bring'), 'Rope');
+  assert.equal(match('明日の天気は晴れ', '晴れ 明日'), '晴れ');
+  assert.deepEqual([match('bring the rope', 'rope hut'), match('line 17', 'line 7')], [null, null]);
+});

@@ -50,8 +50,8 @@
       <button class="link" onclick={cancel}>Remove</button>
     {:else}
       <Icon name="clock" small />
-      {#if chat.isUpgrading}Will be sent after the upgrade{:else if isOffline}Will be sent when you are back online{:else if upload.state === 'waiting'}Waiting
-        to upload{:else if upload.state === 'uploading'}Uploading{:else}Sending{/if}
+      {#if chat.isUpgrading}Will be sent after the upgrade{:else if isOffline}Will be sent when you are back online{:else if chat.unconfirmed.lacksQuorum}Waiting
+        for the machines. Keep the app open{:else if upload.state === 'waiting'}Waiting to upload{:else if upload.state === 'uploading'}Uploading{:else}Sending{/if}
       <button class="link" onclick={cancel}>Cancel</button>
     {/if}
   </div>

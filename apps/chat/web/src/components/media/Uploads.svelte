@@ -36,7 +36,13 @@
   let photos = $derived(candidates.length > 1 ? candidates : []);
   let current = $derived(stored.find(({ state }) => state !== 'waiting'));
   let status = $derived(
-    leaving.some(isUnsentPhoto) ? 'are being prepared' : chat.cluster.isCutOff ? 'wait for a connection' : 'left to upload',
+    leaving.some(isUnsentPhoto)
+      ? 'are being prepared'
+      : chat.cluster.isCutOff
+        ? 'wait for a connection'
+        : chat.unconfirmed.lacksQuorum
+          ? 'wait for the machines. Keep the app open'
+          : 'left to upload',
   );
 
   /** Removing a photo moves its caption back into the composer, so that the text is not lost. */

@@ -1,6 +1,6 @@
 /** Searches one room from its newest message backwards, with a limit on the text that it holds. */
 
-import { folded } from '../text/search.ts';
+import { matchIn } from '../text/search.ts';
 import { changeLogOf, MAX_PAGE, readSpan, targetOf } from './change-log.ts';
 import { decodeContent } from './content.ts';
 import { type Entry, replayKey } from './entries.ts';
@@ -27,7 +27,7 @@ export function searchable(room: string, { index, key, author, nick, timeUs, ori
 }
 
 /** `query` must be `folded`. */
-export const isMatch = ({ text }: Found, query: string) => folded(text).includes(query);
+export const isMatch = ({ text }: Found, query: string) => matchIn(text, query) !== null;
 
 export class RoomSearch {
   readonly room: string;

@@ -37,15 +37,39 @@ export function folded(text: string): string {
   return letters.replace(VARIANT, (variant) => PLAIN.get(variant) ?? variant).normalize();
 }
 
+/** Returns where `word` first stands in `text` other than inside a Latin word or a number, or -1. */
+function wordStart(text: string, word: string): number {
+  let at = text.indexOf(word);
+  while (at > 0 && /[a-z\d]/.test(text.charAt(at - 1)) && /^[a-z\d]/.test(word)) {
+    at = text.indexOf(word, at + 1);
+  }
+  return at;
+}
+
+/**
+ * Matches a folded query as a phrase, or else by its words in any order. Returns the part of the
+ * query to mark and its position in the folded text, or `null`.
+ */
+export function matchIn(text: string, query: string): { at: number; part: string } | null {
+  const plain = folded(text);
+  const at = plain.indexOf(query);
+  if (at >= 0) {
+    return { at, part: query };
+  }
+  const words = query.split(/\s+/);
+  const [part = ''] = words;
+  return words.every((word) => wordStart(plain, word) >= 0) ? { at: wordStart(plain, part), part } : null;
+}
+
 /** Returns the range of `text` that matches a folded query. Folding may change a text's length. */
 export function findIn(text: string, query: string): { start: number; end: number } | null {
-  const at = query === '' ? -1 : folded(text).indexOf(query);
+  const { at = -1, part = '' } = (query !== '' && matchIn(text, query)) || {};
   let start = 0;
   let length = 0;
   for (const { index, 0: letter } of at < 0 ? [] : text.matchAll(/.\p{M}*/gsu)) {
     start = length <= at ? index : start;
     length += folded(letter).length;
-    if (length >= at + query.length) {
+    if (length >= at + part.length) {
       return { start, end: index + letter.length };
     }
   }
