@@ -63,7 +63,7 @@ impl Group {
         }
         let mut nodes = Vec::new();
         for dir in &dirs[..3] {
-            nodes.push(Node::open(dir.clone(), application).unwrap().start().await.unwrap());
+            nodes.push(Node::open(dir.clone(), application.clone()).unwrap().start().await.unwrap());
         }
         let builder = Client::builder(nodes[0].handle().committee().clone());
         let client =

@@ -1,7 +1,6 @@
 //! Values that can be written to a table but not read back.
 
 use super::ADA;
-use outvote::application::Sandbox;
 use outvote::prelude::*;
 use outvote::{Answer, Application};
 use outvote_node::shapes::WriteCheck;
