@@ -1,8 +1,8 @@
 //! Runs a program that serves static files with its own policy.
 
 use super::{assert_has, send};
-use crate::chat::Chat;
 use crate::guestbook::Arguments;
+use crate::guestbook::Guestbook;
 use clap::Parser as _;
 use outvote::prelude::*;
 use outvote_testkit::{KillOnDrop, free_ports, until};
@@ -27,7 +27,7 @@ fn replica(directory: &Path, policy: &str) -> Command {
 fn act_as_replica(policy: String) {
     let arguments = Arguments::parse_from(["chat", "start", "--home", "net/replica-0", "--with-parent"]);
     let Arguments::Operator(command) = arguments else { unreachable!() };
-    let program = outvote_operator::Program::new("chat", || Chat.into_application()).static_files("web");
+    let program = outvote_operator::Program::new("chat", || Guestbook.into_application()).static_files("web");
     let _ = program.content_security_policy(policy).allow_origin("tauri://localhost").run(command);
 }
 
