@@ -1,7 +1,9 @@
 //! A chat whose rules version is behind, because one of its replicas is offline.
 
 use crate::PROGRAM;
-use outvote::{Client, Cluster, Outcome, ReplicaId};
+use outvote::client::Outcome;
+use outvote::committee::ReplicaId;
+use outvote::{Client, Cluster};
 use outvote_chat::{Access, Chat, ChatOperation, Content, NEWEST_RULES, routes};
 use outvote_chat_client::session::{ChatSession, Frontend};
 use outvote_chat_client::{ErrorKind, Notice};
