@@ -58,7 +58,7 @@ impl Audience {
                 if context.is_encrypted(room) && !is_unfinished {
                     return Err(CommandError::from(failure).with_room_names(&context.room_names()));
                 }
-                return Self::of_new_room(device, room, wants_private || is_unfinished).await;
+                return Self::of_new_room(device.is_some(), room, wants_private || is_unfinished);
             }
             Err(failure) => return Err(failure.into()),
         };
