@@ -67,7 +67,10 @@ const STATES: [(&str, &str, u64, &str); 18] = [
 /// Without its state a replica executes its whole log: the last block, the root, and the
 /// operations.
 fn replay(home: &NodeDir) -> (Sequence, Digest, Applied) {
-    fs::remove_file(home.root().join("data/state.redb")).unwrap();
+    // A membership change starts a new log, and the stored state then stands for the first one.
+    if home.root().join("data/log").exists() {
+        fs::remove_file(home.root().join("data/state.redb")).unwrap();
+    }
     let watched = Watched::default();
     let mut replica = StoppedReplica::open(home, Box::new(watched.clone())).unwrap();
     let state = replica.state().unwrap().unwrap();

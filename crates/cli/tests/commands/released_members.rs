@@ -74,7 +74,8 @@ async fn replace_one(folder: &Path) {
     let has_state = |node: &RunningNode| {
         let report = node.handle().report();
         let own = report.replicas.get(usize::from(report.me));
-        report.epoch == 1 && own.is_some_and(|own| own.stable_checkpoint > stored.0 && !own.repairing)
+        report.epoch == file.committee.epoch.0 + 1
+            && own.is_some_and(|own| own.stable_checkpoint > stored.0 && !own.repairing)
     };
     until_async("all have entered", TIMEOUT, async || nodes[1..].iter().all(has_state).then_some(())).await;
     assert_eq!(nodes[1].handle().machine_names()[0], "dee");

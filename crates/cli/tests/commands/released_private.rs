@@ -69,6 +69,13 @@ fn fetches_the_large_file(host: &mut Host, release: &Path, home: &str) {
     assert!(host.run("sha256sum large.bin").starts_with(digest.trim()));
 }
 
+/// Makes this directory one of Ada's devices, with her recovery code.
+fn recover(host: &mut Host, release: &Path, home: &str) {
+    let code = read(release.join("recovery-code.json"));
+    fs::write(host.directory.join("code.txt"), code["code"].as_str().unwrap()).unwrap();
+    host.run(&format!("'{PROGRAM}' chat recover --home {home} < code.txt"));
+}
+
 fn opens(host: &mut Host, release: &Path) {
     unpack(host, &release.join("private.tgz"));
     // This replica must get everything from its peers, across the membership change.
@@ -79,10 +86,8 @@ fn opens(host: &mut Host, release: &Path) {
         fetches_the_large_file(host, release, "private/replica-0");
     }
 
-    let code = read(release.join("recovery-code.json"));
-    fs::write(host.directory.join("code.txt"), code["code"].as_str().unwrap()).unwrap();
     host.run("mkdir new && cp private/replica-0/data/committee.toml new/");
-    host.run(&format!("'{PROGRAM}' chat recover --home new < code.txt"));
+    recover(host, release, "new");
     reads_the_room(host, release, "new");
     host.run(&format!("'{PROGRAM}' chat send plans 'after the upgrade' --home new"));
     until("the replica without data has the state of its peers", PATIENCE, || {
@@ -123,13 +128,16 @@ fn a_released_backup_restores_a_replica_with_the_encrypted_room_and_its_files() 
 fn restores(host: &mut Host, release: &Path) {
     unpack(host, &release.join("private.tgz"));
     unpack(host, &release.join("backup.tgz"));
-    // Afterwards, only the backup has Ada's keys and the files.
+    // Afterwards, only the backup has the files, and Ada's keys if it includes them.
     host.run("rm -r private/replica-0\nrm -r private/*/data/blobs");
     start(host, &["replica-1", "replica-2", "dee"]);
     spawn(host, "restore backup --home restored --yes");
     until("the restored replica votes", PATIENCE, || {
         host.background_output().contains("This machine is replica 0 and votes again").then_some(())
     });
+    if !host.directory.join("backup/generation-1/client").exists() {
+        recover(host, release, "restored");
+    }
     reads_the_room(host, release, "restored");
     fetches_the_large_file(host, release, "restored");
     host.run(&format!("'{PROGRAM}' chat fetch plans 3 --to list.txt --home restored"));
