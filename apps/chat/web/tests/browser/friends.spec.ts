@@ -491,3 +491,38 @@ test('a display name and a picture can be removed', async () => {
   await expect(tom.locator('.named, .face img')).toHaveCount(0);
   await mia.keyboard.press('Escape');
 });
+
+// U28, U34
+test('reading a thousand messages on two devices adds no block', async () => {
+  await Promise.all([openRoom(mia, encrypted), tom.context().close(), phone.evaluate(() => (location.hash = ''))]);
+  const log = test.info().outputPath('log.txt');
+  await writeFile(log, Array.from({ length: 1_000 }, (_, at) => `[2024-01-01 12:00:00] <kim> line ${at}\n`).join(''));
+  await ada('import', log, '--room', 'lobby', '--yes');
+  for (const device of [mia, phone]) {
+    await expect(row(device, 'Lobby')).toContainText('line 999');
+    await expect(row(device, 'Lobby').locator('.count')).toBeVisible();
+    await expectAnswers(device);
+  }
+  const submitted: string[] = [];
+  const note = (request: Request) => /\/(submit|unconfirmed)$/.test(request.url()) && submitted.push(request.url());
+  [mia, phone].forEach((device) => device.on('request', note));
+  const height = async () =>
+    ((await (await fetch(`${cluster.url(0)}/status`)).json()) as { replicas: ReplicaStatus[] }).replicas[0]?.committed;
+  const before = await height();
+  expect(before).toBeGreaterThan(0);
+
+  await row(mia, 'Lobby').click();
+  await press(mia, /^\d+ new$/);
+  await expect(lines(mia, 'line 999')).toBeInViewport();
+  await expect(row(phone, 'Lobby').locator('.count')).toHaveCount(0);
+  await row(phone, 'Lobby').click();
+  await expect(lines(phone, 'line 999')).toBeVisible();
+  await expect(phone.locator('.log .new')).toHaveCount(0);
+  // Leaving a tab makes it write its notes at once.
+  for (const device of [mia, phone]) {
+    await hideTab(device);
+    await expectAnswers(device);
+  }
+  expect(submitted).toEqual([]);
+  expect(await height()).toBe(before);
+});

@@ -45,7 +45,7 @@ export class ApplicationCluster {
 
   /**
    * Starts today's tutorial on the replica directories of a release's `client.tar.xz`. They listen
-   * on free ports, but the committee keeps the stored HTTP addresses for the stored browser profile.
+   * on free ports, but the committee keeps the HTTP addresses that the browser profile needs.
    */
   static openReleased(commit: string): Promise<ApplicationCluster> {
     return ApplicationCluster.#launch('my-chat', async (cluster) => {
