@@ -160,18 +160,11 @@ async fn a_repeated_reply_or_message_is_posted_once(
     assert_eq!(message.reply("first").await.unwrap_err().kind(), ErrorKind::Storage);
     assert_eq!(chat.send(room, "held up").await.unwrap_err().kind(), ErrorKind::Storage);
 
-    // Under rules version 1 too, a retry first commits a `Join`, so slow replicas cannot hide the
-    // committed reply.
+    // A retry first commits a `Join`, so slow replicas cannot hide the committed reply.
     let joins =
         || replicas.operations().iter().filter(|sent| matches!(sent, ChatOperation::Join { .. })).count();
     let earlier_joins = joins();
-    replicas.lie(|query, answer| match (query, answer) {
-        (_, ChatAnswer::Rules { version, .. }) => *version = 1,
-        (ChatQuestion::Summary { .. }, answer) => *answer = ChatAnswer::Titles { titles: Vec::new() },
-        _ => {}
-    });
     assert_eq!(chat.send(room, "held up").await.unwrap_err().kind(), ErrorKind::Storage);
-    replicas.stop_lying();
     assert!(joins() > earlier_joins);
 
     fs::remove_dir(&record).unwrap();

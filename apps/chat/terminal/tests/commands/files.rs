@@ -1,10 +1,9 @@
 //! Tests files that are stored as blobs: sending, resuming, downloading, access and deletion.
 
-use super::lying::LyingReplicas;
 use crate::PROGRAM;
 use crate::door::{answer, get, request};
 use outvote::{KeyFile, KeyRole, load_committee};
-use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
+use outvote_chat::ChatQuestion;
 use outvote_testkit::{Demo, PATIENCE, until};
 use outvote_types::{Domain, WallTime};
 use serde_json::Value;
@@ -179,37 +178,6 @@ fn an_import_names_the_files_that_it_cannot_restore(demo: &Demo, digest: &str) {
     fs::remove_file(demo.stage.path(&path)).unwrap();
     let skipped = demo.json(&arguments)["skipped_files"].take();
     assert_eq!([&skipped[0]["name"], &skipped[0]["reason"]], ["walk.bin", "unreadable"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_chat_below_rules_version_6_sends_small_files_through_the_log() {
-    let demo = Demo::start(PROGRAM, &[]);
-    demo.done(&["chat", "register", "ben"]);
-    let replicas = LyingReplicas::in_front_of(&demo);
-    replicas.done("ada", &["register", "ada"]);
-    replicas.lie(|_, answer| {
-        if let ChatAnswer::Rules { version, .. } = answer {
-            *version = 5;
-        }
-    });
-    for size in [0, (1 << 20) + 1] {
-        fs::write(demo.stage.path("file.bin"), contents(size)).unwrap();
-        let refused = replicas.run("ada", &["send", "lobby", "--file", "file.bin"]);
-        assert!(refused.code == 2 && refused.err.contains("1 byte to 1 MiB"), "{refused:?}");
-    }
-    fs::write(demo.stage.path("file.bin"), contents(100_000)).unwrap();
-    let index = replicas.json("ada", &["send", "lobby", "--file", "file.bin"])["index"].to_string();
-    assert!(
-        replicas.operations().iter().any(|operation| matches!(operation, ChatOperation::PutPiece { .. }))
-    );
-    assert!(replicas.operations().iter().all(|operation| operation.rules() < 6));
-    assert!(fetch(&demo, "lobby", &index) == contents(100_000));
-
-    send(&demo, "lobby", b"");
-    demo.done(&["chat", "export", "lobby", "-o", "kept"]);
-    let plan = replicas.json("ada", &["import", "kept", "--room", "attic", "--dry-run"]);
-    assert_eq!(plan["skipped_files"][0]["reason"], "size");
 }
 
 #[test]

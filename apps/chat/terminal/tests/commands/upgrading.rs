@@ -51,7 +51,7 @@ async fn writes_wait_for_the_upgrade_from(rules: u16) {
     let mut cluster = builder.start(|| Chat).await.unwrap();
     let stage = Stage::new(PROGRAM);
     std::fs::create_dir(stage.path("ada")).unwrap();
-    let home = HomeDir { home: stage.path("ada") };
+    let home = HomeDir::new(stage.path("ada"));
     home.dir().install_committee(&cluster.committee().to_toml()).unwrap();
     write_under_old_rules(&home).await;
     let history = || block_in_place(|| stage.done(&["chat", "history", "garden", "--home", "ada"]));
