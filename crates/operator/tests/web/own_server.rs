@@ -47,7 +47,7 @@ async fn the_merged_routes_keep_their_limits_and_leave_the_other_routes_alone() 
         Some(send(port, "POST /api/v1/answers", &headers, body))
             .filter(|text| !text.starts_with("HTTP/1.0 503"))
     });
-    assert_has(&response, &hex::encode("application-error"));
+    assert_has(&response, &hex::encode("malformed-input"));
     // The server still has the routes, which must not keep the replica from stopping.
     replica.stop().await;
 }
