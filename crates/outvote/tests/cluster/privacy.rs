@@ -10,11 +10,11 @@ use outvote::{
     Answer, Application, Cluster, CommitteeFile, Context, KeyPair, Mode, NodeDir, StateReader, StateWriter,
 };
 use outvote_crypto::{sign_body, sign_request};
-use outvote_storage::LogEntry;
+use outvote_storage::{LogEntry, VotingStatus};
 use outvote_transport::FrameReader;
 use outvote_types::{
-    Batch, Block, BoundedVec, Certificate, Domain, Hashed, Header, Phase, Request, RequestBody, ToClient,
-    ToReplica, Vote, decode, encode, merkle,
+    Batch, Block, BoundedVec, Certificate, Digest, Domain, Epoch, Hashed, Header, Phase, Rank, Request,
+    RequestBody, ToClient, ToReplica, View, Vote, decode, encode, merkle,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -74,7 +74,8 @@ async fn listen(reader: &mut FrameReader, is_last: impl Fn(&ToClient) -> bool) {
     }
 }
 
-/// Appends a committed block to the log of a cluster's only replica, which must be stopped.
+/// Appends a block to the log of a cluster's only replica, as if that had been stopped after
+/// preparing the block and before committing it.
 fn store_block(home: &NodeDir, request: Request) -> Sequence {
     let key = home.keys().unwrap().consensus;
     let domain = home.load_committee().unwrap().committee.domain();
@@ -101,14 +102,19 @@ fn store_block(home: &NodeDir, request: Request) -> Sequence {
         new_view_digest: None,
         ..parent
     };
-    let vote = Vote { phase: Phase::Commit, view: header.view, sequence, id: header.id(), replica: FIRST };
+    let vote = Vote { phase: Phase::Prepare, view: header.view, sequence, id: header.id(), replica: FIRST };
     let votes = BoundedVec::truncated(vec![(FIRST, sign_body(&key, &domain, vote).signature)]);
     let certificate = Certificate { phase: vote.phase, view: vote.view, sequence, id: vote.id, votes };
+    let VotingStatus::Held(held) = log.promises() else { panic!("the replica has voted") };
+    let (counter, epoch, view, lease, _, _): (u64, Epoch, View, Sequence, Rank, Digest) =
+        decode(&held.payload).unwrap();
+    let voting_state = encode(&(counter + 1, epoch, view, lease.max(sequence), header.rank(), vote.id));
     let block =
         Block { header: sign_body(&key, &domain, header), batches: BoundedVec::truncated(vec![batch]) };
     for record in [encode(&(BLOCK_RECORD, block)), encode(&(CERTIFICATE_RECORD, certificate))] {
         log.append(REPLICAS_RECORD, &record).unwrap();
     }
+    log.promise(&voting_state).unwrap();
     log.sync().unwrap();
     log.seal().unwrap();
     sequence
@@ -148,7 +154,7 @@ async fn a_new_ordered_query_is_refused_and_stored_ones_are_replayed_in_private(
     listen(&mut reader, |message| matches!(message, ToClient::Busy { retry_after_ms: u32::MAX, .. })).await;
     cluster.client().await.unwrap().execute("first").await.unwrap();
 
-    // The log gets two ordered queries. One is ahead of its turn, and so is held first.
+    // The log gets two prepared blocks with ordered queries. One is ahead of its turn, and so is held first.
     let home = NodeDir::new(cluster.home(FIRST).unwrap());
     cluster.stop_replica(FIRST).await.unwrap();
     let [_, released] = [2, 1].map(|nonce| store_block(&home, ordered_query(&cluster, &key, nonce)));
