@@ -1,7 +1,7 @@
 //! Reads the rules version that is in effect.
 
 use super::{Records, record};
-use crate::formats::{Refusal, Rules};
+use crate::formats::{NEWEST_RULES, Refusal, Rules};
 use crate::keys;
 use outvote_types::WallTime;
 
@@ -29,6 +29,21 @@ impl Records<'_> {
     pub(crate) fn stored_rules(&self) -> Result<Option<Rules>, Refusal> {
         // This read is exempt from the read budget, because the results in stored blocks were
         // computed without it.
-        self.0.get_uncounted(&keys::rules()).map(|bytes| record(&bytes)).transpose()
+        let Some(bytes) = self.0.get_uncounted(&keys::rules()) else { return Ok(None) };
+        let rules: Rules = record(&bytes)?;
+        self.require_supported(rules.version)?;
+        Ok(Some(rules))
+    }
+
+    /// G2: stops the replica if this program lacks `version`, because its results would be wrong.
+    pub(crate) fn require_supported(&self, version: u16) -> Result<(), Refusal> {
+        if version <= NEWEST_RULES {
+            return Ok(());
+        }
+        self.0.stop_replica(format!(
+            "the chat has switched to rules version {version}, but this program supports only versions up to \
+             {NEWEST_RULES}. The database is intact. Install the newer program, and start the replica again"
+        ));
+        Err(Refusal::BadOperation("operation"))
     }
 }

@@ -1,7 +1,7 @@
 //! Upgrades the rules version through an operation that carries the replicas' approvals.
 //!
-//! Unless the approvals are sufficient, the operation is rejected like invalid bytes, which is also
-//! the result of a program that does not know the version.
+//! Unless the approvals are sufficient, the operation is rejected like invalid bytes, also by a
+//! program that does not know the version.
 
 use super::Outcome;
 use crate::formats::{
@@ -93,7 +93,7 @@ pub(crate) fn apply(
     let next = rules.version.saturating_add(1);
     // Old approvals can be replayed indefinitely, so verify their signatures only if they are for a
     // later version.
-    let is_due = (next..=NEWEST_RULES).contains(&version)
+    let is_due = version >= next
         && state.0.reader().members().is_some_and(|members| {
             let suffice = |statement| {
                 let check = ApprovalCheck::new(&ChatSwitch, members, version).with_statement(statement);
@@ -106,6 +106,7 @@ pub(crate) fn apply(
     if !is_due {
         return Err(Refusal::BadOperation("operation"));
     }
+    state.read().require_supported(version)?;
     state.save(&keys::rules(), &Rules { version: next, since: context.time });
     migration::prepare(next, context, state)?;
     Ok(ChatAnswer::RulesUsed { version: next })

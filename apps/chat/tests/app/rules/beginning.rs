@@ -1,12 +1,14 @@
 //! Tests that a new chat starts with the rules version that its committee specifies.
 
-use super::town::{Town, committee, member, person, refused, text};
+use super::town::{Town, committee, member, person, refused, text, use_rules_of};
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, ReadMark, Registration, rules_statement,
+    upgrade_statement,
 };
 use outvote_crypto::sign_body;
 use outvote_ledger::Members;
 use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, WallTime, salt_with_rules_version};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 fn members(rules: u16) -> Members {
     Members::of(&Committee { genesis_salt: salt_with_rules_version([7; 32], rules), ..committee() })
@@ -85,4 +87,19 @@ fn a_chat_that_began_with_older_rules_is_upgraded_by_approvals() {
     assert_eq!(begun, Ok(ChatAnswer::RulesUsed { version }));
     town.register(&person(1), "ada").unwrap();
     town.say(&person(1), "lobby", &text("hi")).unwrap();
+}
+
+// G2
+#[test]
+fn a_replica_stops_at_a_switch_to_rules_that_it_lacks() {
+    let mut town = Town::new();
+    let version = NEWEST_RULES + 1;
+    let statement = upgrade_statement(version, Registration::ByTicket);
+    let approvals: Vec<_> = (0..4).map(|id| town.approval(id, WallTime(0), statement)).collect();
+    let by_one_liar = use_rules_of(version, approvals[..1].to_vec());
+    assert_eq!(refused(town.act(&person(9), &by_one_liar)), "bad-operation");
+
+    let by_all = use_rules_of(version, approvals);
+    let stop = catch_unwind(AssertUnwindSafe(|| town.act(&person(9), &by_all))).unwrap_err();
+    assert!(stop.downcast_ref::<String>().unwrap().contains("Install the newer program"));
 }
