@@ -41,7 +41,7 @@ pub use outvote_application::{rules, schema};
 pub use outvote_types::Answer;
 pub use result::{Alarm, BlockResult, ExecutedOperation};
 pub use snapshot_file::{
-    SnapshotError, SnapshotReader, import_checkpoint, import_state, write_snapshot, write_snapshot_with_blobs,
+    SnapshotError, SnapshotReader, import_checkpoint, import_state, write_snapshot, write_snapshot_with,
 };
 pub use state::{
     Authorship, Backend, BackendError, BackendSnapshot, CheckpointState, HASHES_PER_DISK_ROW, HashMemo,

@@ -128,7 +128,7 @@ pub trait StateMachine: Sized + Send + 'static {
     /// The commands `check-upgrade` and `state dump` of `outvote-operator` need this list too.
     ///
     /// - A replica without a record accepts any types. It only warns if a table's first entries do
-    ///   not match them. New replicas, and those started from a snapshot, have no record.
+    ///   not match them. Backups and snapshots include the record, except snapshots from before 0.2.
     /// - An older program is refused if it lacks a recorded variant. If that variant was never
     ///   used, delete the record to go back.
     /// - A field or variant with a new name and the same shape counts as renamed. Changes of

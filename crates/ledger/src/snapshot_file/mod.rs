@@ -4,8 +4,8 @@
 //! `docs/reference/snapshot.md` specifies the format. Both the writer and the reader stream the
 //! file in parts, so neither holds the whole state in memory.
 //!
-//! `snapshot save` takes the list of blobs from the application's `blobs` method and stores it in
-//! the file, so that the other commands need no application.
+//! `snapshot save` stores the application's list of blobs and the description of its types in the
+//! file, so that the other commands need no application.
 
 mod import;
 mod reader;
@@ -13,7 +13,7 @@ mod writer;
 
 pub use import::{import_checkpoint, import_for_successor, import_state};
 pub use reader::SnapshotReader;
-pub use writer::{write_snapshot, write_snapshot_with_blobs};
+pub use writer::{Attachments, write_snapshot, write_snapshot_with};
 
 use crate::state::MAX_CHUNK_BYTES;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -25,14 +25,18 @@ use std::io::{self, ErrorKind};
 /// The magic string at the start of every snapshot file. The format version and a line feed follow
 /// it.
 const START: &str = "outvote snapshot ";
-/// The newest format version, which has a list of blobs after the header.
-pub const SNAPSHOT_FORMAT: u32 = 2;
-/// The format version of a snapshot without blobs. Older programs read only this one.
+/// The newest format version, which has a list of blobs and the types after the header.
+pub const SNAPSHOT_FORMAT: u32 = 3;
+/// The format version of a snapshot that has blobs, but no types.
+const FORMAT_WITHOUT_TYPES: u32 = 2;
+/// The format version of a snapshot that has neither blobs nor types.
 const FORMAT_WITHOUT_BLOBS: u32 = 1;
 /// Maximum number of blobs in a snapshot.
 const BLOBS_MAX: usize = 1 << 22;
 /// Maximum size of the list of blobs in bytes.
 const BLOB_LIST_BYTES_MAX: u32 = (4 + BLOBS_MAX * (BlobId::BYTES + 8)) as u32;
+/// Maximum size of the part with the types in bytes.
+const TYPES_BYTES_MAX: u32 = 64 << 20;
 /// Maximum number of digits in the format version.
 const FORMAT_DIGITS_MAX: usize = 9;
 /// Maximum size of the file's header in bytes. It allows for the largest committee and its

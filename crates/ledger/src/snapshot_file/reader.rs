@@ -1,13 +1,13 @@
 //! Reads a snapshot file and verifies its contents against the signed state root.
 
 use super::{
-    BLOB_LIST_BYTES_MAX, BlobList, FORMAT_DIGITS_MAX, FORMAT_WITHOUT_BLOBS, HEAD_BYTES_MAX, PART_BYTES_MAX,
-    Part, SNAPSHOT_FORMAT, START, SnapshotError, damaged,
+    BLOB_LIST_BYTES_MAX, BlobList, FORMAT_DIGITS_MAX, FORMAT_WITHOUT_BLOBS, FORMAT_WITHOUT_TYPES,
+    HEAD_BYTES_MAX, PART_BYTES_MAX, Part, SNAPSHOT_FORMAT, START, SnapshotError, TYPES_BYTES_MAX, damaged,
 };
 use crate::state::{LtHash, Pairs, Value, bucket_of, layout, state_root};
 use borsh::BorshDeserialize;
 use outvote_types::limits::STATE_BUCKETS;
-use outvote_types::{BlobId, MAX_BLOB_BYTES, SnapshotHead, decode};
+use outvote_types::{BlobId, Digest, MAX_BLOB_BYTES, SnapshotHead, decode};
 use std::io::Read;
 
 /// The number of bytes read per step, so that a forged length cannot allocate much more memory than
@@ -20,6 +20,7 @@ pub struct SnapshotReader<R> {
     from: R,
     head: SnapshotHead,
     blobs: Vec<(BlobId, u64)>,
+    types: Vec<u8>,
     /// The index of the current bucket, or the number of buckets once all have been read.
     bucket: usize,
     /// The last key read from the current bucket.
@@ -44,11 +45,13 @@ impl<R: Read> SnapshotReader<R> {
         {
             return Err(damaged("the buckets do not match the signed state root"));
         }
-        let blobs = if format == FORMAT_WITHOUT_BLOBS { Vec::new() } else { read_blobs(&mut from)? };
+        let blobs = if format > FORMAT_WITHOUT_BLOBS { read_blobs(&mut from, format)? } else { Vec::new() };
+        let types = if format > FORMAT_WITHOUT_TYPES { read_types(&mut from)? } else { Vec::new() };
         Ok(Self {
             from,
             head,
             blobs,
+            types,
             bucket: 0,
             last: Vec::new(),
             sums: vec![LtHash::default(); STATE_BUCKETS],
@@ -66,6 +69,13 @@ impl<R: Read> SnapshotReader<R> {
     #[must_use]
     pub fn blobs(&self) -> &[(BlobId, u64)] {
         &self.blobs
+    }
+
+    /// Returns the saving replica's record of the application's types, which is empty if it had
+    /// none. The committee's signatures do not cover it.
+    #[must_use]
+    pub fn types(&self) -> &[u8] {
+        &self.types
     }
 
     /// Returns the next pairs and the bucket that they belong to. Returns `None` at the end of the
@@ -119,12 +129,19 @@ impl<R: Read> SnapshotReader<R> {
     }
 }
 
-fn read_blobs(from: &mut impl Read) -> Result<Vec<(BlobId, u64)>, SnapshotError> {
+fn read_blobs(from: &mut impl Read, format: u32) -> Result<Vec<(BlobId, u64)>, SnapshotError> {
     let blobs = read::<BlobList>(from, BLOB_LIST_BYTES_MAX)?.map(BlobList::into_inner).unwrap_or_default();
-    let is_valid = !blobs.is_empty()
+    let is_valid = (format > FORMAT_WITHOUT_TYPES || !blobs.is_empty())
         && blobs.is_sorted_by(|(id, _), (next, _)| id < next)
         && blobs.iter().all(|(_, size)| *size <= MAX_BLOB_BYTES);
     if is_valid { Ok(blobs) } else { Err(damaged("the list of blobs is invalid")) }
+}
+
+fn read_types(from: &mut impl Read) -> Result<Vec<u8>, SnapshotError> {
+    match read::<(Vec<u8>, Digest)>(from, TYPES_BYTES_MAX)? {
+        Some((types, digest)) if digest == Digest::of(&types) => Ok(types),
+        _ => Err(damaged("the description of the types does not match its checksum")),
+    }
 }
 
 /// Reads the first line, which holds the magic string, and returns the format version in it.

@@ -1,13 +1,23 @@
 //! Writes a snapshot file.
 
 use super::{
-    BLOBS_MAX, BlobList, FORMAT_WITHOUT_BLOBS, Part, SNAPSHOT_FORMAT, START, SnapshotError, damaged,
+    BLOBS_MAX, BlobList, FORMAT_WITHOUT_BLOBS, FORMAT_WITHOUT_TYPES, Part, SNAPSHOT_FORMAT, START,
+    SnapshotError, damaged,
 };
 use crate::state::CheckpointState;
 use borsh::BorshSerialize;
 use outvote_types::limits::MAX_KEY_BYTES;
-use outvote_types::{Blob, BlobId, Data, SnapshotHead, encode};
+use outvote_types::{Blob, BlobId, Data, Digest, SnapshotHead, encode};
 use std::io::{self, Write};
+
+/// The parts of a snapshot that the committee's signatures do not cover.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Attachments<'a> {
+    /// The ID and size of each blob that was saved with the snapshot, in ascending order.
+    pub blobs: &'a [(BlobId, u64)],
+    /// The replica's record of the application's types, or nothing if it has none.
+    pub types: &'a [u8],
+}
 
 /// Writes `head` and the whole of `state` as a snapshot file. After each part, calls `progress`
 /// with the number of bytes written so far.
@@ -20,27 +30,33 @@ pub fn write_snapshot(
     state: &CheckpointState,
     progress: impl FnMut(u64),
 ) -> Result<(), SnapshotError> {
-    write_snapshot_with_blobs(to, head, &[], state, progress)
+    write_snapshot_with(to, head, Attachments::default(), state, progress)
 }
 
-/// Like [`write_snapshot`], but also records the ID and size of each blob that was saved with the
-/// snapshot. The IDs must be in ascending order.
+/// Like [`write_snapshot`], but also writes the attachments.
 ///
 /// # Errors
 /// Also fails if there are more blobs than a snapshot can list.
-pub fn write_snapshot_with_blobs(
+pub fn write_snapshot_with(
     to: &mut impl Write,
     head: &SnapshotHead,
-    blobs: &[(BlobId, u64)],
+    Attachments { blobs, types }: Attachments<'_>,
     state: &CheckpointState,
     mut progress: impl FnMut(u64),
 ) -> Result<(), SnapshotError> {
-    let format = if blobs.is_empty() { FORMAT_WITHOUT_BLOBS } else { SNAPSHOT_FORMAT };
+    let format = match (blobs, types) {
+        ([], []) => FORMAT_WITHOUT_BLOBS,
+        (_, []) => FORMAT_WITHOUT_TYPES,
+        _ => SNAPSHOT_FORMAT,
+    };
     to.write_all(format!("{START}{format}\n").as_bytes())?;
     let mut bytes = write(to, head)?;
-    if !blobs.is_empty() {
+    if format > FORMAT_WITHOUT_BLOBS {
         let too_many = || io::Error::other(format!("a snapshot can hold at most {BLOBS_MAX} blobs"));
         bytes += write(to, &BlobList::new(blobs.to_vec()).ok_or_else(too_many)?)?;
+    }
+    if format > FORMAT_WITHOUT_TYPES {
+        bytes += write(to, &(types, Digest::of(types)))?;
     }
     for bucket in 0..=u8::MAX {
         let (mut after, mut is_last) = (Blob::<MAX_KEY_BYTES>::default(), false);

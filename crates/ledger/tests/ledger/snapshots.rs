@@ -1,10 +1,10 @@
 //! Tests snapshot files: writing, reading, and starting another committee from one.
 
 use crate::common::{Bench, GENESIS, Words, config, kinds, request};
-use outvote_ledger::snapshot_file::{SNAPSHOT_FORMAT, import_for_successor};
+use outvote_ledger::snapshot_file::{Attachments, SNAPSHOT_FORMAT, import_for_successor};
 use outvote_ledger::{
     Answer, BlockResult, ExecutionError, Executor, ExecutorConfig, MemoryBackend, SnapshotError,
-    SnapshotReader, import_state, write_snapshot, write_snapshot_with_blobs,
+    SnapshotReader, import_state, write_snapshot, write_snapshot_with,
 };
 use outvote_types::{
     Blob, BlobId, BoundedVec, CheckpointCertificate, Committee, Digest, Epoch, HandoverRecord, Handovers,
@@ -164,7 +164,7 @@ fn a_list_of_blobs_must_be_in_order_and_within_the_size_limit() {
     let (head, state) = (head_of(&mut bench), bench.executor.freeze().unwrap().unwrap());
     let write_and_read = |blobs: &[(BlobId, u64)]| {
         let mut file = Vec::new();
-        write_snapshot_with_blobs(&mut file, &head, blobs, &state, |_| {}).unwrap();
+        write_snapshot_with(&mut file, &head, Attachments { blobs, types: &[] }, &state, |_| {}).unwrap();
         read(&file)?;
         SnapshotReader::open(&file[..]).map(|reader| reader.blobs().to_vec())
     };
@@ -174,6 +174,23 @@ fn a_list_of_blobs_must_be_in_order_and_within_the_size_limit() {
     for invalid in [[(second, 1), (first, 1)], [(first, 1), (first, 1)], [(first, 1), (second, u64::MAX)]] {
         assert!(matches!(write_and_read(&invalid), Err(SnapshotError::Damaged { .. })));
     }
+}
+
+#[test]
+fn the_types_are_read_back_unless_they_are_damaged() {
+    let mut bench = Bench::new();
+    bench.run(vec![request(1, 1, &["put a 1"])]);
+    let head = head_of(&mut bench);
+    let state = bench.executor.freeze().unwrap().unwrap();
+    let types = b"the types";
+    let mut file = Vec::new();
+    write_snapshot_with(&mut file, &head, Attachments { blobs: &[], types }, &state, |_| {}).unwrap();
+    read(&file).unwrap();
+    assert_eq!(SnapshotReader::open(&file[..]).unwrap().types(), types);
+
+    let position = file.windows(types.len()).position(|bytes| bytes == types).unwrap();
+    file[position] ^= 1;
+    assert!(matches!(read(&file), Err(SnapshotError::Damaged { .. })));
 }
 
 #[test]

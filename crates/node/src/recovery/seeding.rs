@@ -3,10 +3,12 @@
 use crate::directory::NodeDir;
 use crate::execution::RedbBackend;
 use crate::process::{Clock, DataLock, DiskWatch, NodeError};
+use outvote_directory::ReplicaFile;
 use outvote_ledger::snapshot_file::import_for_successor;
 use outvote_ledger::{PendingBlocks, SnapshotError, SnapshotReader, import_state};
 use outvote_storage::{StateOptions, StateStore};
 use outvote_types::{Committee, SequenceOffset};
+use outvote_util::fs::atomic_file;
 use outvote_util::os;
 use std::fs;
 use std::io::Read;
@@ -33,6 +35,32 @@ pub enum SeedError {
     Home(#[from] NodeError),
 }
 
+/// A snapshot's description of its application, by which a replica refuses a program that would
+/// misread the state. Each part is empty if the snapshot lacks it.
+struct SavedApplication {
+    name: String,
+    types: Vec<u8>,
+}
+
+impl SavedApplication {
+    fn of(snapshot: &SnapshotReader<impl Read>) -> Self {
+        let name = String::from_utf8_lossy(&snapshot.head().application).into_owned();
+        Self { name, types: snapshot.types().to_vec() }
+    }
+
+    /// A directory that has only lost its state keeps its own records, which may be newer.
+    fn record_in(&self, home: &NodeDir) -> Result<(), NodeError> {
+        if !self.name.is_empty() && home.application()?.is_none() {
+            home.set_application(&self.name)?;
+        }
+        let path = home.root().join(ReplicaFile::Types);
+        if self.types.is_empty() || path.exists() {
+            return Ok(());
+        }
+        atomic_file::replace(&path, &self.types, 0o644).map_err(|source| NodeError::Write { path, source })
+    }
+}
+
 /// Writes a snapshot's state into replica directories that have no state yet, and assigns them to
 /// the snapshot's application. `committee` is the successor that continues from the snapshot.
 /// Periodically calls `progress` with the number of bytes written. Each directory receives either
@@ -49,7 +77,7 @@ pub fn seed_directories(
     progress: impl FnMut(u64),
 ) -> Result<(), SeedError> {
     let Some((first, others)) = homes.split_first() else { return Ok(()) };
-    let application = String::from_utf8_lossy(&snapshot.head().application).into_owned();
+    let application = SavedApplication::of(&snapshot);
     let directory = found(first, &application, |path| {
         Ok(import_state(snapshot, &mut open_draft(path)?, (committee.genesis_id(), origin), progress)?)
     })?;
@@ -71,7 +99,7 @@ pub(super) fn seed_founder(
     snapshot: SnapshotReader<impl Read>,
     origin: SequenceOffset,
 ) -> Result<(), SeedError> {
-    let application = String::from_utf8_lossy(&snapshot.head().application).into_owned();
+    let application = SavedApplication::of(&snapshot);
     let write = |path: &Path| {
         Ok(import_for_successor(snapshot, &mut open_draft(path)?, (committee.genesis_id(), origin))?)
     };
@@ -104,14 +132,12 @@ fn lock_without_state(home: &NodeDir) -> Result<DataLock, SeedError> {
 /// database into place.
 fn found(
     home: &NodeDir,
-    application: &str,
+    application: &SavedApplication,
     write: impl FnOnce(&Path) -> Result<(), SeedError>,
 ) -> Result<DataLock, SeedError> {
     let directory = lock_without_state(home)?;
     let taken = || SeedError::Taken { path: directory.state_path() };
-    if !application.is_empty() && home.application()?.is_none() {
-        home.set_application(application)?;
-    }
+    application.record_in(home)?;
     let draft = directory.state_draft();
     let is_in_place =
         write(&draft).and_then(|()| Ok(directory.take_state_draft().map_err(NodeError::from)?));

@@ -5,7 +5,7 @@ use super::versions::{FIRST, Note, Notes, OldNote, SECOND, Swapped, THIRD, write
 use outvote::application::Sandbox;
 use outvote::committee::ReplicaId;
 use outvote::prelude::*;
-use outvote::{Answer, Application, NodeDir};
+use outvote::{Answer, Application, NodeDir, Snapshot};
 use outvote_ledger::Members;
 use outvote_ledger::rules::{GRACE_PERIOD_US, RULES_KEY, RulesSwitch, version_at};
 use outvote_node::shapes::{Schema, Shape, Upgrade};
@@ -183,4 +183,26 @@ async fn an_embedded_replica_opens_with_the_newest_rules_and_checks_all_types() 
     assert!(problems(schema(THIRD)).contains("needs a version above"));
     let refusal = Embedded::open(&home, SECOND.into_application()).await.unwrap_err().to_string();
     assert!(refusal.contains("uses rules version 3"), "{refusal}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cluster_from_a_snapshot_refuses_types_that_would_misread_it() {
+    if super::has_run_alone("types::rolling::a_cluster_from_a_snapshot_refuses_types_that_would_misread_it") {
+        return;
+    }
+    let directory = tempfile::tempdir().unwrap();
+    let [old, new, file] = ["old", "new", "snapshot"].map(|name| directory.path().join(name));
+    let replica = Embedded::open(&old, SECOND.into_application()).await.unwrap();
+    replica.client().await.unwrap().typed::<Notes<Note, 2>>().execute(write(0)).await.unwrap();
+    replica.stop().await;
+    let snapshot = Snapshot::save([&old], || SECOND.into_application(), &file).unwrap();
+    Embedded::create_from(&new, &snapshot).unwrap();
+
+    let swapped = Notes::<Swapped, 3, 2>(PhantomData).into_application();
+    let refusal = Embedded::open(&new, swapped).await.unwrap_err().to_string();
+    assert!(refusal.contains("`Response.text` moved"), "{refusal}");
+    let replica = Embedded::open(&new, SECOND.into_application()).await.unwrap();
+    let client = replica.client().await.unwrap().typed::<Notes<Note, 2>>();
+    assert_eq!(client.query_latest(0).await.unwrap(), Note { text: "0".into(), stars: 5 });
+    replica.stop().await;
 }

@@ -5,7 +5,7 @@ use super::consent::{Consent, idle_signer, signed_head};
 use super::members::{Members, Signer};
 use super::{Snapshot, SnapshotError, key_of, read_all};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
-use outvote_ledger::write_snapshot_with_blobs;
+use outvote_ledger::snapshot_file::{Attachments, write_snapshot_with};
 use outvote_node::ReplicaFile;
 use outvote_node::atomic_file::Draft;
 use outvote_node::{NodeError, StoppedReplica};
@@ -141,11 +141,13 @@ impl SnapshotWriter {
         }
         blobs.retain(|(id, _)| missing.binary_search(id).is_err());
 
+        let types = recorded_types(replica)?;
+        let attachments = Attachments { blobs: &blobs, types: &types };
         let mut file = self.draft.file();
         file.set_len(0).and_then(|()| file.rewind()).map_err(|error| self.write_error(error))?;
         let mut to = BufWriter::new(file);
         let written =
-            write_snapshot_with_blobs(&mut to, head, &blobs, state, |bytes| progress(copied + bytes));
+            write_snapshot_with(&mut to, head, attachments, state, |bytes| progress(copied + bytes));
         written.map_err(|error| match error {
             outvote_ledger::SnapshotError::File(source) => self.write_error(source),
             error => SnapshotError::File { path: self.path.clone(), error },
@@ -175,6 +177,15 @@ impl SnapshotWriter {
 impl Drop for SnapshotWriter {
     fn drop(&mut self) {
         self.discard();
+    }
+}
+
+/// Returns the replica's record of the application's types, which is empty if it has none.
+fn recorded_types(replica: &StoppedReplica) -> Result<Vec<u8>, NodeError> {
+    let path = replica.home().join(ReplicaFile::Types);
+    match fs::read(&path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        types => types.map_err(|source| NodeError::Read { path, source }),
     }
 }
 
