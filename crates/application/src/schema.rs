@@ -7,6 +7,9 @@
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// The reason in a [`Shape::Unknown`] whose values can be encoded, but never decoded.
+pub const NEEDS_TYPES: &str = "it is a `serde_json::Value` or uses `untagged`, `tag` or `flatten`";
+
 /// The shapes of structs and enums, by the names that [`Shape::Ref`] uses.
 pub type Definitions = BTreeMap<String, Shape>;
 

@@ -115,10 +115,6 @@ fn only_the_parts_that_cannot_be_described_get_a_warning() {
     };
     assert_eq!(warnings(schema::<(), Validated>()), "");
     for (schema, expected) in [
-        (
-            schema::<(), Wrapper<serde_json::Value>>(),
-            "`value.inner` cannot be described, because it is a `serde_json",
-        ),
         (schema::<(), Aliased>(), "`value` cannot be described, because it uses `alias`"),
         (schema::<(), (Cursor, u8)>(), "`value.1` cannot be described"),
         (schema::<(), (Panicking, u8)>(), "`value.1` cannot be described"),
@@ -129,4 +125,10 @@ fn only_the_parts_that_cannot_be_described_get_a_warning() {
         let warnings = warnings(schema);
         assert!(warnings.contains(expected), "{warnings}");
     }
+}
+
+#[test]
+fn a_table_whose_values_could_never_be_read_back_is_refused() {
+    let problems = problems::<Wrapper<serde_json::Value>, Wrapper<serde_json::Value>>();
+    assert!(problems.starts_with("`value.inner` ") && problems.contains("as a `String`"), "{problems}");
 }

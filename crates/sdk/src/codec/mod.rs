@@ -33,9 +33,11 @@
 //! `skip_serializing_if`. Put variants with `#[serde(skip)]` at the end of their enum. Serde counts
 //! them when it encodes but not when it decodes, so later variants would be confused.
 //!
-//! Some of those types can be written but never read back. The sandbox rejects such a write to a
-//! table, and so does a test `Cluster` in a debug build. Release builds store the value, and
-//! replicas must not disagree, so any other replica in a debug build stops with the same message.
+//! Some of those types can be written but never read back, so a replica refuses to start with a
+//! table of them. `skip_serializing_if`, or a `Deserialize` that refuses a value, shows only in a
+//! write. The sandbox rejects that write, and so does a test `Cluster` in a debug build. Release
+//! builds store the value, and replicas must not disagree, so any other replica in a debug build
+//! stops with the same message.
 //!
 //! Serde handles a `Vec<u8>` one byte at a time. For fields of many kilobytes, the `serde_bytes`
 //! crate is faster and gives the same encoding.

@@ -1,7 +1,7 @@
 //! Builds a type's shape by probing each of its parts once.
 
 use crate::schema::probe::{Found, Name, Probe, Step};
-use outvote_application::schema::{Definitions, Shape};
+use outvote_application::schema::{Definitions, NEEDS_TYPES, Shape};
 use std::mem::take;
 
 /// Generated TypeScript uses these global types, so no definition may hide them.
@@ -16,7 +16,6 @@ const MAX_NESTING: usize = 24;
 const MAX_TUPLE_ITEMS: usize = 1024;
 
 const OWN_CODEC: &str = "it implements `Codec` itself";
-const NEEDS_TYPES: &str = "it is a `serde_json::Value` or uses `untagged`, `tag` or `flatten`";
 const REFUSED: &str = "it uses `alias` or `flatten`, or it comes after a tuple item or map key that \
                        validates its contents or starts with a recursive variant";
 

@@ -7,6 +7,7 @@ use crate::process::NodeError;
 use crate::text_file::read_of_home;
 use outvote_directory::ReplicaFile;
 use outvote_ledger::Executor;
+use outvote_ledger::schema::NEEDS_TYPES;
 use outvote_util::fs::atomic_file;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -110,7 +111,16 @@ impl Upgrade {
         }
         for (name, TableShape { key, value, types, .. }) in &self.new.tables {
             let parts = [undescribed("key", key, types), undescribed("value", value, types)].concat();
-            found.extend(parts.iter().map(|part| format!("in table `{name}`, {part}")));
+            for part in parts.iter().map(|part| format!("in table `{name}`, {part}")) {
+                if part.ends_with(NEEDS_TYPES) {
+                    self.problems.push(format!(
+                        "{part}. Such a value can never be read back, so remove the attribute, or store the \
+                         JSON as a `String`"
+                    ));
+                } else {
+                    found.push(part);
+                }
+            }
         }
         self.warnings.extend(found.iter().map(|part| format!("{part}. Changes to it are not detected")));
     }
