@@ -2,20 +2,16 @@
 //! user's key.
 
 use outvote_chat_core::RoomSummary;
-use outvote_client_dir::files;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::Path;
-
-/// The maximum size of such a file, which is ample for a thousand rooms.
-const BYTES_MAX: u64 = 1 << 20;
 
 /// Loads the file's values by room. A missing or damaged file counts as empty, since only an unread
 /// count or a preference is lost.
 pub(crate) fn load_by_room<T: DeserializeOwned>(path: &Path) -> BTreeMap<String, T> {
-    let text = files::read(path, BYTES_MAX).unwrap_or_default();
-    serde_json::from_str(&text).unwrap_or_default()
+    serde_json::from_slice(&fs::read(path).unwrap_or_default()).unwrap_or_default()
 }
 
 /// The messages of a room that trigger a notification.
@@ -42,5 +38,20 @@ impl NotifyLevel {
     pub fn default_for(room: &RoomSummary) -> Self {
         let is_small = room.role.is_some() && room.members <= SMALL_ROOM;
         if room.direct.is_some() || is_small { Self::Always } else { Self::Mentions }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::load_by_room;
+    use std::collections::BTreeMap;
+
+    #[test]
+    fn one_very_long_draft_loses_no_draft() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let drafts =
+            BTreeMap::from([("lobby".into(), "x".repeat(2 << 20)), ("plans".into(), "hi".to_owned())]);
+        std::fs::write(&file, serde_json::to_vec(&drafts).unwrap()).unwrap();
+        assert_eq!(load_by_room::<String>(file.path()), drafts);
     }
 }
