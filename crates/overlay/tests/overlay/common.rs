@@ -6,7 +6,7 @@ use crate::tcp;
 use outvote_crypto::KeyPair;
 use outvote_overlay::{Endpoint, Settings};
 use outvote_transport::overlay::key_address;
-use outvote_transport::{Connector, Limits, LinkKey, Port};
+use outvote_transport::{Connector, Limits, LinkKey, LinksConfig, Port};
 use outvote_types::{Digest, PublicKey};
 use std::cell::RefCell;
 use std::net::SocketAddr;
@@ -51,16 +51,29 @@ pub(crate) fn two_members() -> Vec<(u8, String)> {
 
 /// Starts the member `me` on an endpoint that the caller has set up.
 pub(crate) fn start_on(endpoint: Arc<Endpoint>, me: u16, members: &[(u8, String)], limits: Limits) -> Member {
-    let mut config = tcp::config(me, members, limits);
+    start_with(endpoint, tcp::config(me, members, limits), members)
+}
+
+/// Like `start_on`, with a configuration that the caller has changed.
+pub(crate) fn start_with(
+    endpoint: Arc<Endpoint>,
+    mut config: LinksConfig,
+    members: &[(u8, String)],
+) -> Member {
     config.members.iter_mut().zip(members).for_each(|(member, (seed, _))| member.link_key = public(*seed));
-    let own = key_pair(members[usize::from(me)].0);
+    let own = key_pair(members[config.me.index()].0);
     Member::start(config, &LinkKey::new(own), Port::new(None, Connector::with_overlay(endpoint)))
 }
 
 /// Starts a member at a new UDP port. It knows the earlier members' addresses, but they do not know
 /// its address.
 async fn start(me: u16, members: &[(u8, String)], limits: Limits) -> Member {
-    let own = key_pair(members[usize::from(me)].0);
+    start_on(known_endpoint(members[usize::from(me)].0).await, me, members, limits)
+}
+
+/// Binds an endpoint for the member with this key, which clients and later members can find.
+pub(crate) async fn known_endpoint(seed: u8) -> Arc<Endpoint> {
+    let own = key_pair(seed);
     let endpoint = Arc::new(Endpoint::for_replica(&own, settings()));
     let addresses = endpoint.bind().await.unwrap();
     CLIENTS.set_addresses(own.public_key(), &addresses);
@@ -68,7 +81,7 @@ async fn start(me: u16, members: &[(u8, String)], limits: Limits) -> Member {
         started.iter().for_each(|(key, addresses)| endpoint.set_addresses(*key, addresses));
         started.push((own.public_key(), addresses));
     });
-    start_on(endpoint, me, members, limits)
+    endpoint
 }
 
 pub(crate) async fn pair(limits: Limits) -> (Member, Member, Vec<(u8, String)>) {

@@ -3,8 +3,8 @@
 use crate::common::*;
 use outvote_overlay::{Endpoint, Peers};
 use outvote_testkit::until_async;
-use outvote_transport::LinkEvent;
 use outvote_transport::overlay::{Overlay as _, Path};
+use outvote_transport::{LinkEvent, VersionMismatch};
 use outvote_types::ReplicaId;
 use std::sync::Arc;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -102,4 +102,20 @@ async fn closing_frees_the_port_although_streams_wait_to_be_accepted() {
     drop(replica.accept().await);
     replica.close();
     until(|| std::net::UdpSocket::bind(addresses[0]).ok()).await;
+}
+
+// M18
+#[tokio::test]
+async fn another_wire_version_is_refused() {
+    let members = two_members();
+    let mut config = crate::tcp::config(0, &members, limits());
+    config.cluster.wire_version -= 1;
+    let older = start_with(known_endpoint(1).await, config, &members);
+    let current = restart(1, &members).await;
+    for member in [&older, &current] {
+        until(|| member.sender.refusals().1.filter(|why| why.contains("wire version"))).await;
+        assert!(member.sender.states().iter().all(|peer| peer.connects == 0));
+    }
+    let error = connector().connect(&members[0].1, public(1), &limits()).await.unwrap_err();
+    assert_eq!(error.version_mismatch(), Some(VersionMismatch::Older), "{error}");
 }

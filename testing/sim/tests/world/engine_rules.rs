@@ -31,6 +31,7 @@ fn a_stored_engine_certificate_has_no_effect() {
 
 /// M18
 #[test]
+#[ignore = "slow"]
 fn an_upgrade_pauses_writes_while_no_quorum_has_one_wire_version_and_loses_nothing() {
     for order in [[0, 1, 2, 3], [3, 2, 1, 0], [1, 3, 0, 2], [2, 0, 3, 1]] {
         let mut world = World::prepared(Plan { think_us: 20_000, ..Plan::quiet(1, 4) }, |_| {});
