@@ -2,6 +2,9 @@
 //! get far with a feature that takes several steps, so this test mixes them with operations that
 //! build on earlier results. Every version also gets the operations of later versions, which it
 //! must keep rejecting.
+//!
+//! Encryption draws random bytes, so messages get a fixed salt, and zeros replace encrypted room
+//! keys. Replicas cannot tell the difference.
 
 use super::blobs::{approvals, file, post_operation};
 use super::polls::{lift, tagged};
@@ -9,6 +12,7 @@ use super::released::Run;
 use super::sealed::client::{Device, Done, Trouble};
 use super::subscriptions::example;
 use super::town::{DAY_US, Town, approval_of, committee, person, use_rules_of};
+use outvote_chat::sealed::share;
 use outvote_chat::{
     Access, Attachment, ChatAnswer, ChatOperation, ChatQuestion, Content, Decision, Opens, PushLevel,
     RoomName, SignedOperation, Title, Vote, capacity_statement, owner_link_statement, withdrawal_index,
@@ -115,11 +119,11 @@ impl Scenario {
         self.apply_in(author, author, operation)
     }
 
-    fn apply_signed(&mut self, signed: &SignedOperation) {
+    fn apply_signed(&mut self, signed: &SignedOperation) -> Option<ChatAnswer> {
         let author = Some(Box::new(Author { key: signed.author, signature: signed.signature }));
         let operation = Operation { author, query: false, payload: signed.payload.clone() };
         let answer = self.run.town.sandbox.apply_signed(signed.session, signed.nonce, &operation);
-        self.note(&signed.payload, answer);
+        self.note(&signed.payload, answer)
     }
 
     /// Notes the outcome of a device's action that submits the operation with this variant number.
@@ -363,6 +367,47 @@ impl Scenario {
         }
     }
 
+    /// Rotates the room key, and gives the new key to the devices that may follow the room.
+    fn rotate(&mut self, place: usize) -> Done {
+        let key = self.devices[place].room_key(&self.run.town);
+        let mut rotation = self.devices[place].rotation(&self.run.town)?;
+        if let ChatOperation::RotateKey { wrapped, .. } = &mut rotation {
+            *wrapped = Blob::new(vec![0; wrapped.len()]).unwrap();
+        }
+        if self.apply_signed(&self.devices[place].sign(&rotation)).is_some() {
+            // The third device sometimes misses the key.
+            let count = self.run.draws.one_of(&[2, 3]);
+            for device in &mut self.devices[..count] {
+                if device.catch_up(&self.run.town).is_ok() {
+                    device.room_keys.insert(device.checked.number(), key.clone());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes with the device's newest key, or with the one before it.
+    fn write_encrypted(&mut self, place: usize) -> Option<Posted> {
+        let device = &self.devices[place];
+        let skipped = usize::from(device.room_keys.len() > 1 && self.run.draws.below(3) == 0);
+        let (number, key) = device.room_keys.iter().nth_back(skipped)?;
+        let rotation = device.checked.key(*number)?.id;
+        let text = Content::text("secret").encode();
+        let content = key.seal_with_salt(&rotation, &device.keys(), &text, self.new_seed())?;
+        self.post(device.key, ENCRYPTED, &tagged(ENCRYPTED, &[], content))
+    }
+
+    fn share_newest_key(&mut self, place: usize, recipient: PublicKey) -> Option<ChatAnswer> {
+        let device = &self.devices[place];
+        let (&number, key) = device.room_keys.last_key_value()?;
+        let length = share(&[(number, key.clone())], &[9; 32])?.len();
+        let sealed = Blob::new(vec![0; length])?;
+        let room = ENCRYPTED.into();
+        let operation =
+            ChatOperation::ShareKeys { room, device: recipient, first: number, last: number, sealed };
+        self.apply_signed(&device.sign(&operation))
+    }
+
     fn encrypted_room(&mut self) -> Done {
         let place = self.run.draws.one_of(&[0, 0, 0, 1, 2]);
         let other = self.run.draws.one_of(&[1, 2]);
@@ -372,10 +417,7 @@ impl Scenario {
         let town = &mut self.run.town;
         let device = &mut self.devices[place];
         let signed = match kind {
-            0 | 1 => {
-                let rotation = device.rotation(town)?;
-                device.sign(&rotation)
-            }
+            0 | 1 => return self.rotate(place),
             2 | 3 => device.admission(town, other_key, 1)?,
             4 => {
                 let signed = device.link(town, &link, 1, 1)?;
@@ -389,18 +431,15 @@ impl Scenario {
                 last: 1,
             }),
             7 => {
-                let shared = device.share_with(town, other_key)?;
-                self.accepted.extend((!shared.is_empty()).then_some(16));
+                device.catch_up(town)?;
+                self.share_newest_key(place, other_key);
                 return Ok(());
             }
             _ => {
-                // A device that does not catch up may write with an outdated key.
                 if kind < 10 {
                     device.catch_up(town)?;
                 }
-                let Some(message) = device.line(&Content::text("secret"), &[]) else { return Ok(()) };
-                let author = device.key;
-                self.post(author, ENCRYPTED, &message);
+                self.write_encrypted(place);
                 return Ok(());
             }
         };
@@ -499,8 +538,6 @@ fn released_rules_4_to_10_produce_unchanged_results_and_state() {
             accepted.entry(version.max(4)).or_default().append(&mut scenario.accepted);
         }
     }
-    let digests: Vec<_> = results.iter().map(|(version, all)| (*version, Digest::of(all).to_hex())).collect();
-    assert_eq!(digests, RELEASED.map(|(version, digest)| (version, digest.to_owned())));
     for (first, variants) in FIRST_ACCEPTED {
         for (version, accepted) in &accepted {
             for variant in variants {
@@ -512,4 +549,6 @@ fn released_rules_4_to_10_produce_unchanged_results_and_state() {
             }
         }
     }
+    let digests: Vec<_> = results.iter().map(|(version, all)| (*version, Digest::of(all).to_hex())).collect();
+    assert_eq!(digests, RELEASED.map(|(version, digest)| (version, digest.to_owned())));
 }

@@ -104,9 +104,9 @@ pub(crate) struct Device {
     pub(super) cluster: Digest,
     /// The newest is the last.
     pub(super) secrets: Vec<DecryptionKey>,
-    pub(super) checked: KeyHistory,
+    pub(crate) checked: KeyHistory,
     pub(super) chains: Chains,
-    pub(super) room_keys: BTreeMap<u64, RoomKey>,
+    pub(crate) room_keys: BTreeMap<u64, RoomKey>,
 }
 
 impl Device {
@@ -132,7 +132,7 @@ impl Device {
         Self { room: room.into(), checked: KeyHistory::new(room), room_keys: BTreeMap::new(), ..self.clone() }
     }
 
-    pub(super) fn keys(&self) -> KeyPair {
+    pub(crate) fn keys(&self) -> KeyPair {
         KeyPair::from_seed(self.seed)
     }
 
@@ -261,7 +261,7 @@ impl Device {
     }
 
     /// A key that nobody else draws.
-    pub(super) fn room_key(&self, town: &Town) -> RoomKey {
+    pub(crate) fn room_key(&self, town: &Town) -> RoomKey {
         RoomKey::from_secret(drawn(&self.key.to_hex(), !town.sandbox.context.sequence.0))
     }
 
@@ -285,7 +285,7 @@ impl Device {
     }
 
     /// A content under the newest key that it has, however old that is.
-    pub(crate) fn line(&self, content: &Content, notify: &[PublicKey]) -> Option<ChatOperation> {
+    pub(super) fn line(&self, content: &Content, notify: &[PublicKey]) -> Option<ChatOperation> {
         let (number, key) = self.room_keys.last_key_value()?;
         let sealed = key.seal(&self.checked.key(*number)?.id, &self.keys(), &content.encode())?;
         let (room, notify) = (self.room.clone(), BoundedVec::truncated(notify.to_vec()));
