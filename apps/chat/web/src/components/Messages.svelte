@@ -286,6 +286,8 @@
       viewport.shown,
       viewport.above,
       viewport.edge,
+      // With estimated heights, the end and an anchored row can have the same offset.
+      viewport.isFollowing,
       viewport.height,
       width,
       pending,
