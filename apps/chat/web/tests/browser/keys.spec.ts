@@ -6,7 +6,7 @@ import { toHex } from 'outvote-client/encoding';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import { closePages, expectNoProblems, lines, openPage, post, title, write } from '../support/page.ts';
+import { closePages, expectNoProblems, lines, openPage, post, register, title, write } from '../support/page.ts';
 
 let gateways: Gateways;
 
@@ -133,10 +133,11 @@ test('a window without storage shows a warning, and the chat works while it is o
     };
   });
   await openPage(page, gateways.url(0));
+  await gateways.invite(page);
   await expect(page.locator('.hello')).toContainText(
     'This window cannot store anything, so you lose your account when you close it.',
   );
-  await gateways.register(page, 'ada');
+  await register(page, 'ada');
   await write(page, 'hello');
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
 });
@@ -241,8 +242,9 @@ test('Safari users see a hint about the home screen, whose icon opens the chatâ€
   const userAgent = 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X) AppleWebKit/605.1.15 Version/18.1 Safari/604.1';
   const page = await (await browser.newContext({ userAgent, viewport: { width: 390, height: 760 } })).newPage();
   await openPage(page, `${gateways.url(0)}/#attic`);
+  await gateways.invite(page);
   await expect(page.locator('.hint')).toContainText('Safari signs you out and deletes your key if you do not visit for a week.');
-  await expect(page.locator('.hint')).toContainText('Do that first, and continue there.');
+  await expect(page.locator('.hint')).toContainText('Open the new icon, and paste this invitation there.');
   await look(page, 'home-screen');
   // Android sends the start address to Google, and a fragment may hold an invitation's secret.
   const bare = `${gateways.url(0)}/`;
