@@ -311,9 +311,9 @@ files! {
     /// The working copy of a backup's settings. A directory with only hidden files counts as empty.
     Staging = ".outvote-restoring", Omitted, Dropped, Kept, Harmless, NoHistory;
     /// Shows that the state was saved in a snapshot.
-    SavedInSnapshot = ".outvote-saved", Omitted, Dropped, Kept, Harmless, NoHistory;
+    SavedInSnapshot = ".outvote-saved", Omitted, Dropped, Kept, StopsStart, NoHistory;
     /// Shows that the operator has signed the state for a move to a new cluster.
-    SignedForSnapshot = ".outvote-signed", Omitted, Dropped, Kept, Harmless, NoHistory;
+    SignedForSnapshot = ".outvote-signed", Omitted, Dropped, Kept, StopsStart, NoHistory;
 }
 
 impl ReplicaFile {

@@ -192,7 +192,7 @@ impl World {
             && let Some(Message::Checkpoint(vote)) = frame.message()
         {
             let durable = self.machines[from.index()].flushed();
-            let may_endorse = self.machines[from.index()].edition.is_some();
+            let may_endorse = self.machines.iter().any(|machine| machine.edition.is_some());
             self.checkers.on_checkpoint(from, &vote.body, durable, may_endorse);
         }
         let mixed = mix(frame);

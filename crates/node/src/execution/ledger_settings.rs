@@ -12,6 +12,7 @@ use outvote_ledger::{
 };
 use outvote_storage::StateStore;
 use outvote_types::{Quorum, ReplicaId, SequenceOffset};
+use std::path::Path;
 use std::sync::Arc;
 
 /// Takes the application's place in an executor that is not running it.
@@ -76,6 +77,20 @@ impl LedgerSettings<'_> {
     ) -> Result<(Executor, Archive), NodeError> {
         let (executor, archive, ()) = self.open_parts(store, Box::new(Absent), None, watch, |_| Ok(()))?;
         Ok((executor, archive))
+    }
+
+    /// Like `open_without_application`, for the saved state in the database at `path`. A start
+    /// would return to the savepoint, which lacks the latest blocks.
+    pub(crate) fn open_saved(
+        &self,
+        path: &Path,
+        watch: &Arc<DiskWatch>,
+    ) -> Result<(Executor, Archive), NodeError> {
+        let mut store = StateStore::open_scratch(path)?;
+        if store.has_savepoint()? {
+            store.delete_savepoint()?;
+        }
+        self.open_without_application(store, watch)
     }
 
     fn open_parts<L>(

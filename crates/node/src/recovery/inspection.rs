@@ -271,9 +271,32 @@ impl<'a> Inspection<'a> {
         rules: Option<u16>,
     ) {
         state.swap_application(application);
-        let checked = check_state(self.home, state, rules);
+        let checked = state.check_initial_state().map_err(|message| NodeError::Committee {
+            path: self.home.committee(),
+            error: CommitteeFileError::Unsound(message),
+        });
         state.swap_application(application);
+        let checked = checked.and_then(|()| rules.map_or(Ok(()), |rules| self.check_rules(rules)));
         checked.unwrap_or_else(|error| self.note_other_program(error));
+    }
+
+    /// E17: a program cannot go back behind a switch, although the savepoint may be from before it.
+    fn check_rules(&self, rules: u16) -> Result<(), NodeError> {
+        if self.facts.state != State::Intact {
+            return Ok(());
+        }
+        // The rest of the start reports or repairs any damage.
+        let Ok((saved, _)) = self.settings.open_saved(&self.path(ReplicaFile::State), self.watch) else {
+            return Ok(());
+        };
+        match saved.read_guarded(|state| version_at(state, RULES_KEY)) {
+            Ok(Some(Some(active))) if active > rules => Err(NodeError::Config {
+                path: self.home.root().into(),
+                line: 0,
+                message: unsupported(active, rules),
+            }),
+            _ => Ok(()),
+        }
     }
 
     /// Returns true if the decision may depend on the log's records. Reading them takes time.
@@ -324,20 +347,4 @@ fn check_first_rules(
          `outvote committee create --rules {known}`"
     ));
     Err(NodeError::Committee { path: home.committee(), error })
-}
-
-/// Fails if the program cannot continue from `state`. `rules` is a typed application's `RULES`.
-fn check_state(home: &NodeDir, state: &Executor, rules: Option<u16>) -> Result<(), NodeError> {
-    state.check_initial_state().map_err(|message| NodeError::Committee {
-        path: home.committee(),
-        error: CommitteeFileError::Unsound(message),
-    })?;
-    let Some(rules) = rules else { return Ok(()) };
-    // E17: a program cannot go back behind a switch.
-    match state.read_guarded(|state| version_at(state, RULES_KEY)) {
-        Ok(Some(Some(active))) if active > rules => {
-            Err(NodeError::Config { path: home.root().into(), line: 0, message: unsupported(active, rules) })
-        }
-        _ => Ok(()),
-    }
 }

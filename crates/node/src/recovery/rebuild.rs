@@ -69,7 +69,11 @@ pub fn rebuild_state(
         is_directory_blank: false,
         origin: identity.origin(),
     };
-    let archive = saved_archive(&settings, directory, &watch)?.unwrap_or_else(|| old.archive().clone());
+    let archive = if directory.has_state() {
+        settings.open_saved(&directory.state_path(), &watch)?.1
+    } else {
+        old.archive().clone()
+    };
     if old.executor().executed() <= confirmed || old.executor().interrupted_transfer().is_some() {
         if approve(&changes_after(old, archive, &monitor)?) {
             // Opening the ledger discards the state and the results after the savepoint.
@@ -121,22 +125,6 @@ pub fn rebuild_state(
     let kept = replace_state(directory)?;
     stored_outcomes::delete(directory.path());
     Ok(Some(kept))
-}
-
-/// Opens the archive of the saved state. Returning to the savepoint would hide the latest results.
-fn saved_archive(
-    settings: &LedgerSettings<'_>,
-    directory: &DataDir,
-    watch: &Arc<DiskWatch>,
-) -> Result<Option<Archive>, NodeError> {
-    if !directory.has_state() {
-        return Ok(None);
-    }
-    let mut store = StateStore::open_scratch(&directory.state_path())?;
-    if store.has_savepoint()? {
-        store.delete_savepoint()?;
-    }
-    Ok(Some(settings.open_without_application(store, watch)?.1))
 }
 
 fn result_root(archive: &Archive, block: Sequence) -> Result<Option<Digest>, NodeError> {
