@@ -3,9 +3,9 @@
 use super::queries::Target;
 use super::{PEOPLE, ROOMS, Register, Step, owner};
 use crate::rules::sealed::client::{Device, submit};
-use crate::rules::town::{Town, person, text};
-use crate::rules::{blobs, files};
-use outvote_chat::{Access, ChatOperation, Opens, Title, direct_name};
+use crate::rules::town::{DAY_US, Town, person, text};
+use crate::rules::{blobs, files, polls};
+use outvote_chat::{Access, ChatAnswer, ChatOperation, Opens, Title, direct_name};
 use outvote_crypto::KeyPair;
 use outvote_types::{BLOB_CHUNK_BYTES, Digest, Sequence, WallTime};
 
@@ -96,6 +96,7 @@ impl History {
             link: link(room).public_key(),
             file: Digest::of(FILE),
             blob: None,
+            poll: 0,
         };
         if room == DIRECT {
             self.town.act(&creator, &ChatOperation::OpenDirect { person: partner }).unwrap();
@@ -108,6 +109,11 @@ impl History {
         files::put(&mut self.town, &creator, &name, FILE, 0).unwrap();
         let id = blobs::reserve(&mut self.town, &creator, &name, BLOB_BYTES).unwrap();
         target.blob = Some((id, blobs::post(&mut self.town, &creator, &name, id).unwrap()));
+        let poll = polls::lift(self.town.sandbox.context.time.0 + DAY_US);
+        let opened =
+            self.town.act(&creator, &polls::tagged(&name, &[poll.tag()], poll.encode(WallTime(1), [9; 16])));
+        let Ok(ChatAnswer::Posted { index, .. }) = opened else { panic!("no poll: {opened:?}") };
+        target.poll = index;
         if room == ENCRYPTED {
             self.encrypt();
         } else if room != DIRECT {

@@ -78,6 +78,8 @@ fn is_allowed(room: usize, caller: Caller, query: &ChatQuestion, [with, without]
         (ChatQuestion::Ticket { .. } | ChatQuestion::MessageBlob { .. }, ..) if caller == Caller::Replica => {
             true
         }
+        // G70: a replica's owner sees each user's storage, which names no room.
+        (ChatQuestion::Usage {}, ..) if caller == Caller::Replica => true,
         // Anybody with a link's public key sees its state, but neither its room nor its creator.
         (_, Ok(ChatAnswer::Ticket { ticket }), _) => ticket.room.is_none() && ticket.by.is_none(),
         // The used storage is the sum over all rooms.
@@ -149,6 +151,9 @@ fn every_query_about_rooms_shows_a_member_that_the_room_exists() {
                 | ChatQuestion::MyDevices {}
                 | ChatQuestion::Offer { .. }
                 | ChatQuestion::UsersOfKeys { .. }
+                | ChatQuestion::Usage {}
+                | ChatQuestion::Profiles { .. }
+                | ChatQuestion::Picture { .. }
                 | ChatQuestion::Signed { .. }
                 | ChatQuestion::Vouched { .. }
         );

@@ -55,6 +55,8 @@ pub(super) struct Target {
     pub(super) file: Digest,
     /// A posted blob, with the index of its message.
     pub(super) blob: Option<(BlobId, u64)>,
+    /// The index of a poll.
+    pub(super) poll: u64,
 }
 
 pub(super) fn signed(query: &ChatQuestion, signer: &KeyPair) -> ChatQuestion {
@@ -112,6 +114,10 @@ pub(super) fn every_kind(target: &Target, page: &Page, caller: Option<PublicKey>
         ChatQuestion::Blob { id },
         ChatQuestion::Storage {},
         ChatQuestion::MessageBlob { room: room(), index: blob_index },
+        ChatQuestion::Usage {},
+        ChatQuestion::Profiles { after: index },
+        ChatQuestion::Picture { person: creator },
+        ChatQuestion::Poll { room: room(), index: target.poll, after: index },
         // A stranger and a replica wrap these two, and the caller may wrap them once more.
         signed(&entries, &KeyPair::from_seed([77; 32])),
         vouched(&entries),
