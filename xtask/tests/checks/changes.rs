@@ -32,7 +32,7 @@ fn a_file_selects_its_innermost_package_and_the_package_that_tests_it() {
 #[test]
 fn only_the_changed_parts_add_steps() {
     assert_eq!(steps(&[]), ["readme", "clippy"]);
-    assert_eq!(steps(&["docs/faq.md"]), ["readme", "page", "clippy"]);
+    assert_eq!(steps(&["docs/bft.md"]), ["readme", "page", "clippy"]);
     assert_eq!(steps(&["crates/client/src/lib.rs"]), ["readme", "product", "slow", "clippy"]);
     assert_eq!(steps(&["xtask/src/lib.rs"]), ["readme", "build", "tests", "clippy", "measuring"]);
     assert_eq!(steps(&["examples/tiny-bft/README.md"]), ["readme", "tiny-bft", "clippy"]);
