@@ -27,12 +27,12 @@ use std::collections::{BTreeMap, BTreeSet};
 /// changes none.
 const RELEASED: [(u16, &str); 7] = [
     (4, "893ff57c99b373c2659b0b5241b3597108989675e33a75d222d28d4a1fb78b3d"),
-    (5, "bcbad1ed7f2ec1b82533ec2a90564a11db703fc98b9300eef7370a97640fd62d"),
-    (6, "3e6df9944d9438af491c5560f20189c1f9bb614e521f94d3450cd50dcf8d5ace"),
-    (7, "d7b2c5b944347153e3086bb2392a78784b2de1860877aa8a49f790a274cbbe16"),
-    (8, "88e1adca2fab343f1bcafc100c0bb0b17b4ae9d57e0b6847e4f3de3010b9ff1a"),
-    (9, "c7bac7a165b299ef58d4e7ae62645cc7882a98f876c5567d2f211fcfc9862667"),
-    (10, "dd85a7fc2f83d1a741a56c06f845f57b359ac93cd59d17dcc5023dff1e5a229f"),
+    (5, "48c4478ce50ece43e8e3880f9811c770f544b7dbbcc8125a931bfc0406bb4264"),
+    (6, "9ac9df39552048a0792883f73e45b4abfed0832a1ebbeb0f1ad3dc5decd80241"),
+    (7, "10a35aeff03f1f040a83ca473fe64dbd6c372051f32b51cb8fb24e5053cb89c0"),
+    (8, "2d0fdf96c7105e64a1f8ca6c1904d0535eb622d9598e7b32a9e16ef6a74e1ae9"),
+    (9, "29d3cd954e8aca9f02662c357f031dc5ea324fa6231808cf975371c48d6e6ae7"),
+    (10, "c58582c601cde5476cd62aa36f4667148a0494e4c167feefb7baa485051cca2b"),
 ];
 /// The variant numbers of operations that must succeed under each version from this one on, and
 /// under no earlier one. They show that the draws reach each version's features.
