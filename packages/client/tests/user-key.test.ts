@@ -32,8 +32,7 @@ test('a user of the first key never falls back to a substitute', async () => {
 
 test('without a handover, the client reuses an origin’s only key, but does not choose between two', async () => {
   const keys = [await keyOf('one'), await keyOf('two')];
-  const after = async (cluster: string, ...visited: string[]) =>
-    (await browserKey({ cluster, replaced: [], visited })).person;
+  const after = async (cluster: string, ...visited: string[]) => (await browserKey({ cluster, replaced: [], visited })).person;
   assert.equal(await after('three', 'one'), keys[0]);
   assert.ok(!keys.includes(await after('four', 'one', 'two')));
 });

@@ -47,7 +47,7 @@ export type OutboxEntry = {
   letter?: QueuedMessage | undefined;
   /** Set once a gateway has stored the request, or once a substitute may have been sent for it. */
   stage?: 'handed-over' | 'replaced' | undefined;
-  /** Set if the next cluster does not continue the request's own, so its nonce means nothing there. */
+  /** Set if the next cluster does not continue this one, so the nonce means nothing there. */
   isOrphan?: boolean;
 };
 

@@ -111,7 +111,7 @@ export class Chat {
   name = $state.raw<string | null>(null);
   /** The chat's rules version, or 1 while it is unknown. */
   version = $state(1);
-  /** True while the chat has earlier rules. It can be read then, and messages wait on the device. */
+  /** True while the chat has earlier rules. It can be read, and messages wait on the device. */
   isUpgrading = $state(false);
   /** Resolves once the chat is no longer upgrading. */
   upgraded: Promise<void> = Promise.resolve();

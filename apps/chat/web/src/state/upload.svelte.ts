@@ -1,4 +1,4 @@
-/** A file in the composer. It is only prepared here, and `chat.blobs` uploads it once it is sent. */
+/** A file in the composer. It is prepared here, and `chat.blobs` uploads it once it is sent. */
 
 import type { PreparedBlob } from '../lib/media/prepare.ts';
 import type { Recording } from '../lib/media/voice.ts';

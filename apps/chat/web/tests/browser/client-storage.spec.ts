@@ -1,6 +1,9 @@
 /** The JavaScript client's key, outbox and stream, across visits and tabs. */
 
+import * as ed25519 from '@noble/ed25519';
 import { expect, type Page, test } from '@playwright/test';
+import type * as Package from 'outvote-client';
+import { toHex } from 'outvote-client/encoding';
 import { ALONE, ApplicationCluster } from '../support/application.ts';
 import { connectIn, note, storedIn, textsIn } from '../support/client-page.ts';
 
@@ -57,6 +60,28 @@ test('a delivery outlasts a storage failure, and its rejection waits for a visit
   await page.unrouteAll();
   await expect.poll(() => client.evaluate((client) => client.pending())).toEqual([]);
   expect(await (await connectIn(page, cluster)).settled(1)).toEqual([[note('ada', 'early'), 'NotJoined']]);
+});
+
+test('a command that an earlier release queued under a separate session of the browser’s key is sent', async ({ page }) => {
+  const { key } = await connectIn(page, cluster);
+  const { encode } = await cluster.load<typeof Package>('outvote-client.js');
+  const types = await cluster.load<{ app: Package.App; cluster: string }>('types.js');
+  const secret = new Uint8Array(32).fill(4);
+  const letter = { id: 1_000, room: types.cluster, payload: encode(types.app, 'command', { Join: 'gil' }) };
+  await page.evaluate(
+    async ({ key, secret, session, letter }) => {
+      const opening = indexedDB.open('outvote');
+      await new Promise((resolve) => (opening.onsuccess = resolve));
+      const storing = opening.result.transaction(['sessions', 'outbox'], 'readwrite');
+      storing.objectStore('sessions').put(secret, `session/${key}`);
+      storing.objectStore('outbox').put(letter, [`letters/${session}`, letter.id]);
+      await new Promise((resolve) => (storing.oncomplete = resolve));
+    },
+    { key, secret, session: toHex(await ed25519.getPublicKeyAsync(secret)), letter },
+  );
+  const tab = await connectIn(page, cluster);
+  await tab.execute(note('gil', 'after joining'));
+  expect(await tab.settled(1)).toEqual([[{ Join: 'gil' }, 'done']]);
 });
 
 // E5

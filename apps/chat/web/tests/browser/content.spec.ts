@@ -252,7 +252,7 @@ test('a caption survives a reload during its file’s upload', async ({ page }) 
   await expect(composer(page)).toHaveValue('');
 });
 
-test('the Stage and the details stay open when the room changes, and Back leads to the room before', async ({ page }) => {
+test('the Stage and the details stay open when the room changes, and Back leads to the room before', async () => {
   await post(other, 'hello');
   await createRoom(other, 'attic');
   await title(other).click();

@@ -5,7 +5,7 @@ import { expect, type Page, test } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
-import { closePages, composer, expectNoProblems, lines, openPage, register } from '../support/page.ts';
+import { closePages, composer, expectNoProblems, lines, openPage } from '../support/page.ts';
 import { fromCamera, gif, HEIC, PLACE } from '../support/pictures.ts';
 
 let gateways: Gateways;

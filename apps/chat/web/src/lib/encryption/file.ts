@@ -1,4 +1,7 @@
-/** Pads files, and decrypts those that earlier rules stored in the log. This mirrors `apps/chat/core/src/formats/sealed/file.rs`. */
+/**
+ * Pads files, and decrypts those that earlier rules stored in the log. This mirrors
+ * `apps/chat/core/src/formats/sealed/file.rs`.
+ */
 
 import { decrypt } from './cipher.ts';
 

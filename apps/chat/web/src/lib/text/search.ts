@@ -37,7 +37,7 @@ export function folded(text: string): string {
   return letters.replace(VARIANT, (variant) => PLAIN.get(variant) ?? variant).normalize();
 }
 
-/** Returns where `word` first stands in `text` other than inside a Latin word or a number, or -1. */
+/** Returns the first position of `word` that is not inside a Latin word or a number, or -1. */
 function wordStart(text: string, word: string): number {
   let at = text.indexOf(word);
   while (at > 0 && /[a-z\d]/.test(text.charAt(at - 1)) && /^[a-z\d]/.test(word)) {
