@@ -53,8 +53,8 @@
 <h1>This device was removed</h1>
 <p class="lead">
   {#if by?.isCode === true}Your recovery code{:else}<bdi>{deviceName(by ?? { label: '' })}</bdi>{/if} removed it
-  {fullTime(own?.revocation?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Its messages and drafts
-  were deleted, but not its keys.
+  {fullTime(own?.revocation?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. It has deleted its
+  drafts and its copies of messages, but not its keys.
   {#if use !== undefined}Your recovery code was used by <bdi>{user}</bdi>, {fullTime(use.timeUs)}.{/if}
 </p>
 {#if isSigningOut || isInvited}
@@ -63,6 +63,7 @@
     undo the removal.
   </p>
 {:else}
+  <p class="lead">To join under a new name, paste an invitation link.</p>
   <PasteInvitation />
 {/if}
 <div class="ways">
