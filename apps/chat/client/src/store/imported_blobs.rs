@@ -1,5 +1,5 @@
-//! Reads the records with which earlier releases listed their imported large files. Imports now list
-//! all messages in `imported_messages`.
+//! Reads the records with which earlier releases listed their imported large files. Imports now
+//! list all messages in `imported_messages`.
 
 use super::imported_messages::Place;
 use outvote_chat_core::import::PlannedBlob;

@@ -3,8 +3,7 @@
 use super::Outcome;
 use crate::formats::{ChatAnswer, ChatQuestion, Refusal};
 use crate::keys;
-use crate::queries::rooms::{is_listed, read_after, view};
-use crate::queries::{answer_as_claimed, page};
+use crate::queries::{answer_as_claimed, is_listed, page, read_after, room_view};
 use crate::state::{Records, Room, record};
 use outvote_types::PublicKey;
 
@@ -43,7 +42,7 @@ fn room_list(
         let name = keys::room_name(&key).ok_or(Refusal::StateDamaged)?;
         let room: Room = record(&value)?;
         if is_listed(&name, &room, as_key.as_ref(), state)? {
-            rooms.push(view(name.clone(), room, state)?);
+            rooms.push(room_view(name.clone(), room, state)?);
         }
         seen = Some(name);
     }

@@ -14,7 +14,7 @@ mod invitations;
 mod members;
 mod people;
 pub mod readers;
-pub(crate) mod rooms;
+mod rooms;
 mod sealing;
 pub mod subscriptions;
 mod summary;
@@ -25,6 +25,7 @@ pub mod writers;
 
 pub(crate) use blobs::blob_access;
 pub(crate) use caller::answer;
+pub(crate) use rooms::{is_listed, read_after, view as room_view};
 
 use crate::formats::{ChatAnswer, ChatQuestion, MAX_PAGE, Refusal, Rules};
 use crate::state::Records;
