@@ -136,8 +136,8 @@ impl Debts {
         let Outcome { digest, request, fate, .. } = *outcome;
         let bytes = request.stored_bytes();
         if request.has_query && !injected_bugs::is_on(Bug::OrderedQueriesFree) {
-            // R14: no honest replica lets such a request in, so no client's budget covers it. A held
-            // one is charged in advance, while it is known which leader has proposed it.
+            // R14: no honest replica lets such a request in, so no client's budget covers it. A
+            // held one is charged in advance, while it is known which leader has proposed it.
             let advance = if fate == Fate::Held { bytes + QUERY_BYTES } else { 0 };
             let overdraft_bytes = if outcome.was_held { 0 } else { bytes + advance + share_bytes };
             return Charge { debt: None, overdraft_bytes };

@@ -187,7 +187,8 @@ impl Gateway {
         }
     }
 
-    /// Checks that a request has an operation and no ordered query, and that all its signatures are valid.
+    /// Checks that a request has an operation and no ordered query, and that all its signatures are
+    /// valid.
     pub async fn check(&self, request: &Request) -> Result<(), ApiError> {
         if request.body.operations.is_empty() {
             return Err(ApiError::bad_input("the request has no operation", "add at least one operation"));

@@ -93,7 +93,7 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Clients that were built with another number then get
     /// [`CallError::TypesChanged`](crate::CallError::TypesChanged) instead of misreading responses.
     ///
-    /// Under rules version 1, any client can send a query through consensus, where different
+    /// Under rules version 1, a lying leader can put a query into a block, where different
     /// responses make the replicas' states differ. Later [rules](Self::RULES) reject such queries,
     /// so switch the rules first, or stop all replicas for this upgrade.
     const QUERY_VERSION: u16 = 1;

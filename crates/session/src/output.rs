@@ -166,8 +166,8 @@ pub struct QueryResponse {
     /// The response reflects the state at this sequence number or later.
     pub sequence: Sequence,
     /// The signed statements of the replicas that agreed. Empty if the query was made with
-    /// `read_stale` or `read_latest`. [`QueryResponse::signed`] converts them to a proof that can be
-    /// shared.
+    /// `read_stale` or `read_latest`. [`QueryResponse::signed`] converts them to a proof that can
+    /// be shared.
     pub proof: Vec<Signed<ResponseStatement>>,
 }
 

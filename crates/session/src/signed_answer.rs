@@ -85,7 +85,7 @@ pub enum SignedResponseError {
 
 impl QueryResponse {
     /// Returns the response as a proof that third parties can verify. Returns `None` for a batched
-    /// read, and for a query that went through consensus, which a client must opt in to.
+    /// read.
     #[must_use]
     pub fn signed(&self) -> Option<SignedResponse> {
         let mut signatures: Vec<AnswerSignature> = self.proof.iter().map(AnswerSignature::from).collect();

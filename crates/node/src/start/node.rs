@@ -339,8 +339,8 @@ fn verify_threads() -> usize {
     thread::available_parallelism().map_or(1, |cores| (cores.get() / 2).clamp(1, 8))
 }
 
-/// Fails if another cluster may have continued from this replica's state, because that cluster would
-/// lack whatever this one confirms.
+/// Fails if another cluster may have continued from this replica's state, because that cluster
+/// would lack whatever this one confirms.
 fn refuse_after_snapshot(home: &NodeDir) -> Result<(), NodeError> {
     let markers =
         [ReplicaFile::SignedForSnapshot, ReplicaFile::SavedInSnapshot].map(|file| home.root().join(file));

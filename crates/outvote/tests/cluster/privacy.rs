@@ -154,7 +154,8 @@ async fn a_new_ordered_query_is_refused_and_stored_ones_are_replayed_in_private(
     listen(&mut reader, |message| matches!(message, ToClient::Busy { retry_after_ms: u32::MAX, .. })).await;
     cluster.client().await.unwrap().execute("first").await.unwrap();
 
-    // The log gets two prepared blocks with ordered queries. One is ahead of its turn, and so is held first.
+    // The log gets two prepared blocks with ordered queries. One is ahead of its turn, and so is
+    // held first.
     let home = NodeDir::new(cluster.home(FIRST).unwrap());
     cluster.stop_replica(FIRST).await.unwrap();
     let [_, released] = [2, 1].map(|nonce| store_block(&home, ordered_query(&cluster, &key, nonce)));

@@ -291,8 +291,8 @@ pub fn ordered_queries_reach_an_honest_leader() -> Option<String> {
     play().err()
 }
 
-/// Proposes requests that an honest core would not order, in place of its next batch, and then falls
-/// silent.
+/// Proposes requests that an honest core would not order, in place of its next batch, and then
+/// falls silent.
 struct Smuggler(Option<Vec<Request>>);
 
 impl Liar for Smuggler {
@@ -347,8 +347,8 @@ pub fn an_honest_follower_forwards_costly_requests() -> Option<String> {
     attack.nobody_is_suspected().and(require(is_done, || String::from("a request is left"))).err()
 }
 
-/// A censor's accomplice sends the followers costly requests in descending order, so that each takes
-/// over the timer of the one before (P2). The censor ignores them all.
+/// A censor's accomplice sends the followers costly requests in descending order, so that each
+/// takes over the timer of the one before (P2). The censor ignores them all.
 pub fn a_censor_ties_up_its_followers_budgets() -> Option<String> {
     let mut attack = Attack::new(Plan::quiet(102, 4), &[0]);
     for nonce in (1..=6).rev() {
