@@ -6,8 +6,8 @@ use outvote_session::CommitteeFile;
 use outvote_types::ReplicaId;
 use serde::Serialize;
 
-/// The part of a replica's [`Status`](crate::Status) that concerns consensus and membership. Anybody
-/// may see it, and [`NodeHandle::reports`](crate::NodeHandle::reports) announces each change.
+/// The part of a replica's [`Status`](crate::Status) that concerns consensus and membership.
+/// Anybody may see it, and [`reports`](crate::NodeHandle::reports) announces each change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Report {

@@ -138,8 +138,8 @@ impl GuestRoutes {
             self.config.relays.is_empty() && self.addresses.iter().any(|one| !one.ip().is_loopback());
     }
 
-    /// Returns a connector that reaches the replicas of `cluster` over these routes. If the link has
-    /// no key address, it uses the routes that are saved in `directory`.
+    /// Returns a connector that reaches the replicas of `cluster` over these routes. If the link
+    /// has no key address, it uses the routes that are saved in `directory`.
     pub fn connector(&self, directory: &Path, cluster: Digest) -> Result<Connector, Failure> {
         let Some(key) = self.replica.filter(|_| super::IS_AVAILABLE) else {
             return Ok(connector_of(directory.into()));
