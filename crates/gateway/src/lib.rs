@@ -21,6 +21,7 @@ mod batch;
 mod callers;
 mod confirm;
 mod files;
+mod statement_round;
 mod watch;
 mod web_api;
 

@@ -7,23 +7,21 @@ use crate::answers::{json_response, with_slot};
 use crate::error::stopping;
 use crate::extract::QueryString;
 use crate::gateway::Gateway;
+use crate::statement_round;
 use axum::extract::State;
 use axum::response::Response;
-use futures_util::future::join_all;
 use outvote_client::Client;
 use outvote_node::schema::{fixed_bytes, hexadecimal, list, object};
 use outvote_node::{ApiError, NodeHandle, Route};
-use outvote_types::{Challenge, ReplicaId};
+use outvote_session::SignedStatement;
+use outvote_types::{Challenge, ReplicaId, Sequence, StatusStatement, decode};
 use serde::Deserialize;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, Semaphore};
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
-/// How long to wait for a replica's statement. It is short, because the other statements become
-/// stale in the meantime.
-const RESPONSE_TIMEOUT: Duration = Duration::from_millis(400);
 /// How long statements without a challenge are cached for all callers, measured from when they were
 /// requested.
 const SHARED_FOR: Duration = Duration::from_millis(450);
@@ -72,6 +70,8 @@ pub struct Statements {
     handle: NodeHandle,
     gateway: Gateway,
     places: Arc<Semaphore>,
+    /// Whether a round with a challenge waits longer while it lacks a quorum.
+    awaits_quorum: bool,
     /// The cached statements without a challenge, and the time at which they were requested.
     latest: Arc<Mutex<Option<(Instant, String)>>>,
 }
@@ -80,7 +80,18 @@ impl Statements {
     /// Creates the collector of the replica with this handle.
     pub fn new(handle: &NodeHandle, gateway: &Gateway) -> Self {
         let places = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
-        Self { handle: handle.clone(), gateway: gateway.clone(), places, latest: Arc::default() }
+        Self {
+            handle: handle.clone(),
+            gateway: gateway.clone(),
+            places,
+            awaits_quorum: false,
+            latest: Arc::default(),
+        }
+    }
+
+    /// R10: makes the collector wait longer for a quorum, which a linearizable read needs.
+    pub(crate) fn awaiting_quorum(self) -> Self {
+        Self { awaits_quorum: true, ..self }
     }
 
     /// Returns recent statements without a challenge, as JSON. Concurrent callers share one round
@@ -106,12 +117,21 @@ impl Statements {
     async fn collect(&self, client: &Client, challenge: Challenge) -> String {
         let members = (0..).map(ReplicaId).take(client.committee().committee.members.len());
         let others = members.filter(|replica| *replica != self.handle.me());
-        let reported =
-            join_all(others.map(|other| timeout(RESPONSE_TIMEOUT, client.statement(other, challenge)))).await;
+        let asked =
+            others.map(|other| async move { client.statement(other, challenge).await.ok() }).collect();
+        let needed = match client.committee().committee.quorum() {
+            Ok(quorum) if self.awaits_quorum && challenge != Challenge::default() => quorum.quorum(),
+            _ => 0,
+        };
         // This replica's own statement needs no network, so it can still report that it is
         // partitioned.
-        let all: Vec<_> =
-            reported.into_iter().flatten().flatten().chain(self.handle.statement(challenge)).collect();
+        let all = statement_round::run(asked, || self.handle.statement(challenge), lock_of, needed).await;
         json!({"statements": all}).to_string()
     }
+}
+
+/// Returns the latest block that a verified statement reports, unless its signer may not vote.
+fn lock_of(signed: &SignedStatement) -> Option<Sequence> {
+    let statement: StatusStatement = decode(&signed.body.0).ok()?;
+    statement.may_vote.then_some(statement.locked)
 }

@@ -17,7 +17,7 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .post("/api/v1/watch", watch::about(), watch::watch)
         .with_state(Callers::new(&gateway))
         .get("/api/v1/statements", statements::about(), statements::statements)
-        .with_state(Statements::new(handle, &gateway))
+        .with_state(Statements::new(handle, &gateway).awaiting_quorum())
         .post("/api/v1/submit-batch", batch::about(), batch::submit)
         .with_state(Batches::new(&gateway))
         .post("/api/v1/submit", submission::about(), submission::submit)
