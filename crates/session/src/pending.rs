@@ -4,7 +4,7 @@ use crate::output::{BatchResults, Committed, OperationResult, Outcome, Rejected,
 use crate::tally::{BlockResult, Decision, Tally};
 use crate::timers::after_ms;
 use outvote_types::client::{OperationOutcome, ProvenResult};
-use outvote_types::{Answer, Digest, Instant, ReplicaId, Reply, Request, ResultKind, Signed};
+use outvote_types::{Answer, Digest, Instant, ReplicaId, Reply, Request, ResultKind, Sequence, Signed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -287,6 +287,11 @@ impl Pending {
         let answers = results.iter().map(|result| result.answer.clone()).collect();
         let request = self.request.clone();
         Some(BatchResults { request_id, request, sequence: block_result.sequence, position, answers })
+    }
+
+    /// Returns the block in which `weak` replicas agree that the request got its result.
+    pub(crate) fn decided_at(&self, weak: usize) -> Option<Sequence> {
+        self.tally.decision(weak).map(|decision| decision.block_result.sequence)
     }
 
     /// Returns true if `weak` replicas agree that this very request has used its nonce.

@@ -160,8 +160,10 @@ impl Pool {
         if pending.is_reported_pending {
             state.store_late(request_id.nonce, outcome.clone());
         }
-        if let Outcome::Committed(committed) = &outcome {
-            self.record_seen(committed.sequence);
+        // A rejection counts too. After a session's end (E29), for example, a query must show all
+        // of the session's executed requests.
+        if let Some(sequence) = pending.decided_at(weak) {
+            self.record_seen(sequence);
         }
         let is_behind = matches!(&outcome, Outcome::Rejected(reason) if reason.code == NONCE_REUSED_CODE);
         if is_behind && !self.next_nonces.contains_key(&request_id.session) {

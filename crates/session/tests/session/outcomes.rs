@@ -193,6 +193,7 @@ fn a_rejection_needs_two_replicas_and_includes_the_reason() {
         let [(1, Outcome::Rejected(rejected))] = &ended[..] else { panic!("{ended:?}") };
         assert_eq!((&*rejected.code, &*rejected.reason), (code, "there is no room of that name"));
         assert_eq!(session.next_nonce(), Some(Nonce(2)), "a refusal by the application uses the nonce up");
+        assert_eq!(session.seen(), block.header.sequence, "later queries must not predate the rejection");
     }
 }
 

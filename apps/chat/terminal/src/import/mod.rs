@@ -120,11 +120,12 @@ impl Import {
         let reader = context.reader().await?;
         context.require_newest_rules().await?;
         let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
-        let found = audience::find_room(context, &reader, &self.room, is_private).await?;
+        // This comes before any read, because a request in flight could still create the room.
         let resumed = match &importer {
             Some(importer) => importer.cancel_interrupted().await?,
             None => false,
         };
+        let found = audience::find_room(context, &reader, &self.room, is_private).await?;
         let audience = match &found {
             Some(room) => Audience::of(context, &reader, room, is_private).await?,
             None => Audience::of_new_room(reader.key().is_some(), &self.room, is_private)?,
