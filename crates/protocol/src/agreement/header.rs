@@ -112,7 +112,7 @@ impl Replica {
         let is_wanted = header.view == self.current.view
             || header.leader == self.config.me
             || self.catch_up.is_needed(&id);
-        // V27, D30: a block that this replica would not prepare is written only once it is certified.
+        // V27, D30: write a block that this replica would not prepare only once it is certified.
         let is_accepted = header.leader == self.config.me || self.accepts_contents(block);
         if is_wanted && is_accepted {
             // D6: write the block now, so that the flush before COMMIT is small.
