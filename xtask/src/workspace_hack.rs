@@ -8,7 +8,8 @@ use std::fs;
 
 const MANIFEST: &str = "crates/workspace-hack/Cargo.toml";
 const MARKER: &str = "# `cargo xtask workspace-hack` generates the rest of this file.\n";
-const EVERYTHING: &[&str] = &["--workspace", "--exclude=workspace-hack"];
+/// If a macro crate were selected, `cargo tree` would list its libraries among the linked ones.
+const EVERYTHING: &[&str] = &["--workspace", "--exclude=workspace-hack", "--exclude=outvote-macros"];
 /// The result must not depend on the host, so it always describes CI's platform.
 const PLATFORM: &str = "--target=x86_64-unknown-linux-gnu";
 
