@@ -184,7 +184,7 @@ impl<'a> StateWriter<'a> {
     /// This is not encryption: replicas still see the payload, and the operation's result stays
     /// visible to everyone. The setting is not part of the state, so it applies even if the
     /// operation is rejected. Call this before any early return. A
-    /// [private](crate::Application::is_private) application hides everything, and need not call it.
+    /// [private](crate::Application::is_private) application hides everything without it.
     ///
     /// A block can also contain operations that never reach `apply`, because they arrived twice or
     /// ahead of an earlier one. A `StateMachine` always conceals those. An `Application` must

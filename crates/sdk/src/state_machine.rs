@@ -48,7 +48,7 @@ const RESPONSE_TAG: u8 = 1;
 pub trait StateMachine: Sized + Send + 'static {
     /// A request to change the state, usually an enum. It may have at most 68 KiB when encoded.
     type Command: Codec;
-    /// The result of a successful command. Only its sender sees it, unless the application is public.
+    /// The result of a successful command. In a private application, only its sender sees it.
     type Output: Codec;
     /// A request to read the state. It may have at most 64 KiB when encoded.
     type Query: Codec;
@@ -128,7 +128,7 @@ pub trait StateMachine: Sized + Send + 'static {
     /// The commands `check-upgrade` and `state dump` of `outvote-operator` need this list too.
     ///
     /// - A replica without a record accepts any types. It only warns if a table's first entries do
-    ///   not match them. Backups and snapshots include the record, except snapshots from before 0.2.
+    ///   not match them. Backups include the record, and so do snapshots since 0.2.
     /// - An older program is refused if it lacks a recorded variant. If that variant was never
     ///   used, delete the record to go back.
     /// - A field or variant with a new name and the same shape counts as renamed. Changes of

@@ -115,7 +115,7 @@ impl CommandMonitor {
         self
     }
 
-    /// E28: makes the monitor stop at a command whose outcome differs from the one stored in `home`.
+    /// E28: makes the monitor stop at a command whose outcome differs from the stored one.
     pub(crate) fn comparing_outcomes(mut self, home: &Path) -> Result<Self, NodeError> {
         let has_rejection = |block| self.records.rejected.iter().any(|(at, _)| *at == block);
         self.outcomes = stored_outcomes::read(home, has_rejection)?;

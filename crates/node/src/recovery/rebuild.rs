@@ -36,7 +36,7 @@ pub enum RebuildError {
 /// Replaces the state in `home` with one that holds only what a quorum has confirmed, as computed
 /// by the given application. The next start executes the later blocks from the log. `applications`
 /// are two instances of it, and `progress` receives the number of executed blocks and the total.
-/// `approve` sees the blocks whose stored results would change. Nothing changes if it returns false.
+/// `approve` sees the blocks whose results would change. Nothing changes if it returns false.
 ///
 /// Returns the path at which the old database is kept, or `None` if the stored state has no
 /// unconfirmed blocks and therefore stays, or if the changes were not approved.

@@ -55,7 +55,7 @@ impl Rebuild {
         let approve = |blocks: &[Sequence]| {
             show(blocks);
             changed = blocks.len();
-            // The list lacks commands whose writes alone change, and those that a crash left unsaved.
+            // The list lacks commands whose writes alone change, and those unsaved at a crash.
             is_approved =
                 !self.dry_run && (self.yes || confirm("Let confirmed commands change?") == Some(true));
             is_approved
