@@ -30,6 +30,7 @@ pub struct TypedApplication<M> {
 impl<M: StateMachine> TypedApplication<M> {
     pub(crate) fn new(machine: M) -> Self {
         const { assert!(M::RULES > 0 && M::QUERY_VERSION > 0, "`RULES` and `QUERY_VERSION` count from 1") };
+        rules::assert_unused_versions(&machine);
         let mut application = Self { machine, checks: None, is_sandbox: false };
         if cfg!(debug_assertions) {
             application.set_write_check(WriteCheck::Stop);
@@ -41,7 +42,7 @@ impl<M: StateMachine> TypedApplication<M> {
 impl<M: StateMachine> Application for TypedApplication<M> {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
         let _checking = self.checks.as_ref().map(Checks::start);
-        if !rules::prepare::<M>(context, state) {
+        if !rules::prepare(&self.machine, context, state) {
             // The replica stops, and discards this result.
             return M::malformed();
         }
@@ -60,7 +61,7 @@ impl<M: StateMachine> Application for TypedApplication<M> {
         if M::RULES > 1 && query == rules::MARK && !state.is_ordered() {
             return Answer::done(rules::active(state).to_le_bytes().to_vec());
         }
-        if let Some(rejection) = rules::reject_ordered_query::<M>(state) {
+        if let Some(rejection) = rules::reject_ordered_query(&self.machine, state) {
             return rejection;
         }
         // The result of an ordered query is replicated, so it must be the same in every build.
@@ -121,7 +122,7 @@ impl<M: StateMachine> Application for TypedApplication<M> {
     }
 
     fn newest_rules(&self) -> Option<u16> {
-        (M::RULES > 1).then_some(M::RULES)
+        self.machine.rules_version().max((M::RULES > 1).then_some(M::RULES))
     }
 
     fn rules_switch(&self) -> Option<Box<dyn RulesSwitch>> {

@@ -2,6 +2,7 @@
 
 use crate::codec::Codec;
 use crate::state_machine::StateMachine;
+use crate::table::TableList;
 use outvote_application::rules::{ApprovalCheck, RULES_KEY, RulesSwitch, unsupported, version_at};
 use outvote_application::{Answer, Context, StateReader, StateWriter};
 use outvote_crypto::{Check, Verifier};
@@ -26,8 +27,20 @@ fn initial(state: &StateReader<'_>) -> u16 {
     state.members().map_or(1, |members| members.committee.initial_rules())
 }
 
+/// A cluster may have started with any version up to `rules_version`, so new behaviour under such a
+/// number would begin without a switch.
+pub(crate) fn assert_unused_versions<M: StateMachine>(machine: &M) {
+    let Some(used) = (M::RULES > 1).then(|| machine.rules_version()).flatten() else { return };
+    let tables = TableList::of(machine).tables;
+    let mut upgrades = tables.iter().flat_map(|(_, table)| &table.former);
+    assert!(
+        M::RULES > used && upgrades.all(|(version, _)| *version > used),
+        "`rules_version` returns {used}, so use higher numbers for `RULES` and for the tables' upgrades"
+    );
+}
+
 /// Runs before each command. Stops the replica and returns false if it lacks the active rules.
-pub(crate) fn prepare<M: StateMachine>(context: &Context, state: &mut StateWriter<'_>) -> bool {
+pub(crate) fn prepare<M: StateMachine>(machine: &M, context: &Context, state: &mut StateWriter<'_>) -> bool {
     // An application without versions pays for only one read in each block.
     if M::RULES == 1 && context.position > 0 {
         return true;
@@ -35,9 +48,10 @@ pub(crate) fn prepare<M: StateMachine>(context: &Context, state: &mut StateWrite
     if let Some(stored) = version_at(&state.reader(), RULES_KEY) {
         return ensure_supported::<M>(stored, &state.reader());
     }
-    // A successor's committee has no version, so the state must hold it.
+    // A successor's committee has no version, so the state must hold it. However, the stored
+    // blocks of a cluster that got its version from `rules_version` do not make this write.
     let initial = initial(&state.reader());
-    if M::RULES > 1 && initial > 1 {
+    if M::RULES > 1 && initial > machine.rules_version().unwrap_or(1) {
         state.put(RULES_KEY, &initial.to_le_bytes());
     }
     true
@@ -45,8 +59,8 @@ pub(crate) fn prepare<M: StateMachine>(context: &Context, state: &mut StateWrite
 
 /// Returns the result of a query through consensus, once all replicas have `RULES`. Such a result
 /// becomes part of the state, so programs with different responses could not run side by side.
-pub(crate) fn reject_ordered_query<M: StateMachine>(state: &StateReader<'_>) -> Option<Answer> {
-    (M::RULES > 1 && state.is_ordered() && active(state) > 1).then(|| {
+pub(crate) fn reject_ordered_query<M: StateMachine>(machine: &M, state: &StateReader<'_>) -> Option<Answer> {
+    (M::RULES > 1 && state.is_ordered() && active(state) > machine.rules_version().unwrap_or(1)).then(|| {
         Answer::refused(
             "ordered-query",
             "this application answers no queries through consensus; send the query without `order_queries`",

@@ -160,6 +160,15 @@ pub trait StateMachine: Sized + Send + 'static {
         None
     }
 
+    /// Returns the newest rules version of a program that switches its rules with its own command.
+    /// See [`Application::newest_rules`](crate::Application::newest_rules). New programs should set
+    /// [`RULES`](Self::RULES) instead. To adopt it later, keep this method unchanged, because the
+    /// results of stored blocks depend on it. Use only higher numbers for `RULES`, or
+    /// `into_application` panics.
+    fn rules_version(&self) -> Option<u16> {
+        None
+    }
+
     /// Returns false to reject `command` exactly as an older program does that cannot decode it.
     ///
     /// Use this to add a command to a running cluster, where old and new replicas must agree during

@@ -117,11 +117,15 @@ fn check_approvals(cluster: &Cluster) {
     assert!(stop.downcast_ref::<String>().unwrap().contains("Install the newer program"));
 
     // A new cluster copies its version into the state, where a snapshot keeps it.
-    let mut newer = committee.clone();
-    newer.genesis_salt = outvote::committee::salt_with_rules_version(newer.genesis_salt, 3);
-    let mut new = Sandbox::new(THIRD.into_application()).with_members(Members::of(&newer));
-    assert_eq!(new.apply(ADA, &[1, 0]), Answer::done(vec![0, 3, 0]));
-    assert_eq!(new.read(|state| version_at(state, RULES_KEY)), Some(3));
+    // A cluster that started with the program's own `rules_version` must not write anything new.
+    for (version, stored) in [(3, Some(3)), (2, None)] {
+        let mut newer = committee.clone();
+        newer.genesis_salt = outvote::committee::salt_with_rules_version(newer.genesis_salt, version.into());
+        let mut new = Sandbox::new(Notes::<String, 3>(PhantomData).into_application())
+            .with_members(Members::of(&newer));
+        assert_eq!(new.apply(ADA, &[1, 0]), Answer::done(vec![0, version, 0]));
+        assert_eq!(new.read(|state| version_at(state, RULES_KEY)), stored);
+    }
 }
 
 // E17

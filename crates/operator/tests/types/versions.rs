@@ -66,7 +66,16 @@ impl From<&Swapped> for OldNote {
 /// A version's type for notes.
 pub(super) trait Stored: Codec + Send + 'static {
     const TABLE: Table<u8, Self>;
+    const OWN_VERSION: Option<u16> = None;
     fn of(note: Note) -> Self;
+}
+
+impl Stored for String {
+    const TABLE: Table<u8, Self> = Table::new("notes");
+    const OWN_VERSION: Option<u16> = Some(2);
+    fn of(note: Note) -> Self {
+        note.text
+    }
 }
 
 impl Stored for OldNote {
@@ -117,6 +126,10 @@ impl<N: Stored, const RULES: u16, const QUERIES: u16> StateMachine for Notes<N, 
 
     fn query(&self, id: u8, state: &StateReader<'_>) -> Result<N, ()> {
         N::TABLE.get(state, &id).ok_or(())
+    }
+
+    fn rules_version(&self) -> Option<u16> {
+        N::OWN_VERSION
     }
 
     fn tables(&self, tables: &mut TableList) {
@@ -182,6 +195,12 @@ fn a_query_needs_the_right_version_but_a_barrier_keeps_its_result() {
             old.untyped().apply_signed(ADA, Nonce(1), &barrier)
         );
     }
+}
+
+#[test]
+#[should_panic(expected = "`rules_version` returns 2, so use higher numbers")]
+fn a_program_that_had_its_own_versions_cannot_reuse_their_numbers() {
+    let _ = Notes::<String, 2>(PhantomData).into_application();
 }
 
 // E17
