@@ -86,6 +86,10 @@ pub(crate) struct Import {
     /// Posts the messages even if some are dated in the future.
     #[arg(long)]
     allow_future_dates: bool,
+    /// Skips messages that match one in the room, even if a missing date leaves open whether they
+    /// are from the same day.
+    #[arg(long)]
+    skip_undated_matches: bool,
     #[command(flatten)]
     reading: Reading,
     /// The number of messages in one signed request.
@@ -131,8 +135,9 @@ impl Import {
             None => Audience::of_new_room(reader.key().is_some(), &self.room, is_private)?,
         };
         self.room = found.unwrap_or_else(|| composed(&self.room));
-        let warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
+        let mut warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
         let mut planned = self.plan(context, &reader, &keys, (logs, &audience)).await?;
+        warnings.extend(self.doubtful_warning(planned.doubtful));
         let (summary, has_work) = (std::mem::take(&mut planned.summary), planned.plan.messages() > 0);
         let Some(importer) = importer else {
             warnings.iter().filter(|_| has_work).for_each(|warning| note(warning));
@@ -250,6 +255,18 @@ impl Import {
         warnings
     }
 
+    /// Like `warnings`, for the messages that [`Posted::doubtful`] counts.
+    fn doubtful_warning(&self, doubtful: u64) -> Option<String> {
+        (doubtful > 0 && !self.skip_undated_matches).then(|| {
+            format!(
+                "{} would be skipped for having the time, sender and text of an earlier one, but may be from another \
+                 day, because a date is missing. Import each log with its --date, into a new room if an earlier import \
+                 had no dates, or pass --skip-undated-matches to post the rest",
+                counted(doubtful, "message")
+            )
+        })
+    }
+
     /// Works out which messages are new and under which names they are posted.
     async fn plan(
         &self,
@@ -269,13 +286,14 @@ impl Import {
         };
         let posters_name = poster.as_ref().map(|(name, _)| name.as_str());
         let mut summary = Summary::new(&context.room_names().of(&self.room), audience, &logs);
-        let Found { posted, is_private_room, deleted } = if is_new_room {
+        let Found { mut posted, is_private_room, deleted } = if is_new_room {
             Found::default()
         } else {
             let room = (&*self.room, audience.privacy != Privacy::Public);
             room::read(reader, room, &keys.used_by_imports(&identities), posters_name).await?
         };
-        let new = new_messages(logs, posted);
+        let new = new_messages(logs, &mut posted);
+        let doubtful = posted.doubtful();
 
         if let Some((name, (_, key))) = poster {
             let mut plan = ImportPlan::new(&self.room, usize::from(self.envelope), []);
@@ -292,7 +310,7 @@ impl Import {
             summary.importer = Some(name.clone());
             let names = NickNames { own: [(name, key)].into(), ..NickNames::default() };
             summary.add_plan(&plan, &names);
-            return Ok(Planned { plan, names, summary, inviter: None });
+            return Ok(Planned { plan, names, summary, doubtful, inviter: None });
         }
         let first = new.iter().flatten().next().map(|message| message.nick.clone());
         // A room needs an active owner, or nobody could moderate it.
@@ -315,7 +333,7 @@ impl Import {
         }
         deleted.skip_recorded(context, &self.room, &mut plan)?;
         summary.add_plan(&plan, &names);
-        Ok(Planned { plan, names, summary, inviter: importer.filter(|_| is_private_room) })
+        Ok(Planned { plan, names, summary, doubtful, inviter: importer.filter(|_| is_private_room) })
     }
 
     /// Asks at a terminal. Elsewhere, and with `--yes`, any warning ends the import.
@@ -335,12 +353,14 @@ struct Planned {
     plan: ImportPlan,
     names: NickNames,
     summary: Summary,
+    /// See [`Posted::doubtful`].
+    doubtful: u64,
     /// The name and key of the user who invites the nicks, if the room is private.
     inviter: Option<(String, Arc<KeyPair>)>,
 }
 
 /// The messages of each file that are not in the room yet.
-fn new_messages(logs: Logs, mut posted: Posted) -> Vec<Vec<Message>> {
+fn new_messages(logs: Logs, posted: &mut Posted) -> Vec<Vec<Message>> {
     // Normalise each nick, so that different Unicode encodings of an accent refer to the same
     // person.
     let named = |message: Message| Message { nick: composed(without_importer(&message.nick)), ..message };

@@ -25,9 +25,13 @@ enum MessageTime {
     Unknown,
 }
 
-#[derive(Debug)]
+type Fit = fn(MessageTime, LogTime) -> Option<u8>;
+
+#[derive(Clone, Copy, Debug)]
 struct Line {
     when: MessageTime,
+    /// The number of imported messages up to and including this one.
+    imported: usize,
     /// The number of the last log that matched this message. It prevents one log from matching the
     /// message twice.
     log: usize,
@@ -39,6 +43,8 @@ struct Line {
 pub struct Posted {
     lines: BTreeMap<(String, String), Vec<Line>>,
     log: usize,
+    imported: usize,
+    doubtful: u64,
 }
 
 impl Posted {
@@ -59,21 +65,52 @@ impl Posted {
     }
 
     fn push(&mut self, author: &str, text: &str, when: MessageTime) {
-        self.lines.entry(key(author, text)).or_default().push(Line { when, log: 0 });
+        self.imported += usize::from(matches!(when, MessageTime::Log(_)));
+        self.lines.entry(key(author, text)).or_default().push(Line { when, imported: self.imported, log: 0 });
     }
 
     /// Returns the messages of one log that are not yet in the room. They are added to the index,
     /// so later logs are deduplicated against them too.
     pub fn new_of(&mut self, messages: Vec<Message>) -> Vec<Message> {
-        self.log += 1;
-        messages.into_iter().filter(|message| !self.has(message, fit)).collect()
+        self.new_of_log(messages, fit)
     }
 
     /// Like `new_of`, but for a log with a 12-hour clock. An earlier import may have misread its
     /// times as 24-hour times, so a difference of twelve hours still matches.
     pub fn new_of_twelve_hours(&mut self, messages: Vec<Message>) -> Vec<Message> {
+        self.new_of_log(messages, fit_twelve_hour)
+    }
+
+    /// Returns the number of skipped messages that may be from another day than their match,
+    /// because one of the two has no date. A log that is repeated or has only grown has none.
+    #[must_use]
+    pub const fn doubtful(&self) -> u64 {
+        self.doubtful
+    }
+
+    fn new_of_log(&mut self, messages: Vec<Message>, fit: Fit) -> Vec<Message> {
         self.log += 1;
-        messages.into_iter().filter(|message| !self.has(message, fit_twelve_hour)).collect()
+        let latest = self.imported;
+        let mut new = Vec::new();
+        let mut undated = 0;
+        let mut reaches_latest = false;
+        let mut has_gap = false;
+        for message in messages {
+            match self.match_or_add(&message, fit) {
+                Some(Line { when: MessageTime::Log(time), imported, .. }) => {
+                    undated += u64::from(time.day.is_none() || message.time.day.is_none());
+                    reaches_latest |= imported == latest;
+                    has_gap |= !new.is_empty();
+                }
+                Some(_) => {}
+                None => new.push(message),
+            }
+        }
+        // A log that has grown begins with the messages that the latest import has posted.
+        if !new.is_empty() && (has_gap || !reaches_latest) {
+            self.doubtful += undated;
+        }
+        new
     }
 
     /// Like `new_of`, but for a messenger's export, which may show messages with other senders'
@@ -100,10 +137,11 @@ impl Posted {
             lines[*copy].log = self.log;
         }
         let others = messages.into_iter().zip(copies).filter(|(_, copy)| copy.is_none());
-        (others.map(|(message, _)| message).filter(|message| !self.has(message, fit)).collect(), differences)
+        let others = others.map(|(message, _)| message);
+        (others.filter(|message| self.match_or_add(message, fit).is_none()).collect(), differences)
     }
 
-    fn has(&mut self, message: &Message, fit: fn(MessageTime, LogTime) -> Option<u8>) -> bool {
+    fn match_or_add(&mut self, message: &Message, fit: Fit) -> Option<Line> {
         let (log, time) = (self.log, message.time);
         let lines = self.lines.entry(key(&message.nick, &message.text)).or_default();
         // Match each line of the log to the closest unused message in the room.
@@ -112,11 +150,12 @@ impl Posted {
         match best {
             Some((_, line)) => {
                 line.log = log;
-                true
+                Some(*line)
             }
             None => {
-                lines.push(Line { when: MessageTime::Log(time), log });
-                false
+                self.imported += 1;
+                lines.push(Line { when: MessageTime::Log(time), imported: self.imported, log });
+                None
             }
         }
     }

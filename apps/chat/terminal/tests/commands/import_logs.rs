@@ -79,6 +79,12 @@ fn each_nick_gets_its_own_user_name_and_the_importer_keeps_their_name() {
     write(&demo, "next.log", "[10:00] <ben> the next day\n");
     assert_eq!(counts(&import_elsewhere(&demo, "memories", "next.log")), [1, 1, 0]);
     assert_eq!(counts(&import(&demo, "memories", &["next.log", "--date", "2026-12-15"])), [1, 0, 0]);
+
+    // Without dates, a line that recurs on another day is not skipped unasked.
+    write(&demo, "third.log", "[09:00] <ada> a question\n[09:30] <ben> not again\n");
+    let refused = demo.run(&["chat", "import", "third.log", "--room", "memories"]);
+    assert!(refused.code == 2 && refused.err.contains("--date"), "{refused:?}");
+    assert_eq!(counts(&import(&demo, "memories", &["third.log", "--skip-undated-matches"])), [2, 1, 0]);
 }
 
 #[test]

@@ -409,3 +409,19 @@ fn a_new_room_is_created_by_its_owner_before_the_first_message() {
     assert_eq!(operations[0].operation, ChatOperation::Register { name: "oak".into() });
     assert!(matches!(operations[2].operation, ChatOperation::Post { .. }) && operations.len() == 3);
 }
+
+#[test]
+fn a_match_without_a_date_is_doubtful_unless_the_log_is_repeated_or_has_grown() {
+    let doubtful = |log: &str| {
+        let mut posted = Posted::default();
+        posted.add("rose", "[log 09:00] morning", 1, true);
+        posted.add("rose", "[log 22:00] night", 2, true);
+        posted.new_of(messages(log.as_bytes()));
+        posted.doubtful()
+    };
+    assert_eq!(doubtful("[09:00] <rose> morning\n[22:00] <rose> night\n"), 0);
+    assert_eq!(doubtful("[09:00] <rose> morning\n[22:00] <rose> night\n[22:01] <oak> bye\n"), 0);
+    assert_eq!(doubtful("[10:00] <rose> tea?\n"), 0);
+    assert_eq!(doubtful("[09:00] <rose> morning\n[10:00] <rose> tea?\n"), 1);
+    assert_eq!(doubtful("[10:00] <rose> tea?\n[22:00] <rose> night\n"), 1);
+}
