@@ -7,6 +7,7 @@ use crate::snapshot::{Snapshot, SnapshotError};
 use outvote_client::{Client, CommitteeFile, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Application;
+use outvote_node::status::LogicStatus;
 use outvote_node::{Network, Node, NodeDir, NodeError, NodeHandle, RunningNode, atomic_file, load_committee};
 use outvote_types::{Mode, Parameters};
 use outvote_util::os::Lock;
@@ -15,6 +16,10 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
+
+/// How often `open` checks whether the program's logic has become active.
+const LOGIC_POLL: Duration = Duration::from_millis(5);
 
 /// A cluster of one replica that runs inside your program and needs no setup.
 ///
@@ -44,7 +49,8 @@ impl Embedded {
     ///
     /// # Errors
     /// Fails if the directory is in use, contains something other than a single-replica cluster, or
-    /// has lost the replica's persisted voting state.
+    /// has lost the replica's persisted voting state. Also fails if the previous program was not
+    /// stopped cleanly, and has left blocks that only its logic may execute.
     pub async fn open<A: Application>(dir: impl AsRef<Path>, application: A) -> Result<Self, ClusterError> {
         Self::open_with(dir, |home| Node::open(home, application)).await
     }
@@ -90,7 +96,8 @@ impl Embedded {
         }
         let mut approving = node.approving_rules();
         let node = node.listeners(ports.listen()?).start().await?;
-        let mut replica = Self { node, http, _lock: lock }.ensure_can_vote(&home).await?;
+        let replica = Self { node, http, _lock: lock }.ensure_can_vote(&home).await?;
+        let mut replica = replica.ensure_logic_is_active(&home).await?;
         // E17: no other replica has to approve, so the first command already gets the newest rules.
         tokio::select! {
             biased;
@@ -142,6 +149,32 @@ impl Embedded {
                 home.root().display()
             )),
             Err(error) => error.into(),
+        };
+        self.stop().await;
+        Err(error)
+    }
+
+    /// E26: stops the replica and fails if it skips blocks of another logic. It would wait for ever
+    /// for a peer that has executed them.
+    async fn ensure_logic_is_active(mut self, home: &NodeDir) -> Result<Self, ClusterError> {
+        // The status describes the logic once the execution thread has started.
+        let _ = self.handle().read_state(|_| ()).await;
+        let error = loop {
+            let Some(logic) = self.handle().status().logic.filter(LogicStatus::is_waiting) else {
+                return Ok(self);
+            };
+            if let Some(active) = logic.active.filter(|_| logic.skips_after.is_some()) {
+                break ClusterError::Committee(format!(
+                    "{} has blocks that only the logic {active} may execute, because that program was not stopped \
+                     cleanly. The data is intact. Run the previous program once more, and let it await `stop()`. If your \
+                     edit changes no command's outcome, you can instead return `Logic::named(\"{active}\")` from `logic` \
+                     for that run",
+                    home.root().display()
+                ));
+            }
+            if let Ok(error) = tokio::time::timeout(LOGIC_POLL, self.node.failure()).await {
+                break error.into();
+            }
         };
         self.stop().await;
         Err(error)

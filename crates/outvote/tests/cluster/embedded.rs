@@ -4,8 +4,9 @@
 
 use crate::support::Counter;
 use outvote::client::Outcome;
+use outvote::prelude::{Context, Logic, StateReader, StateWriter};
 use outvote::replica::{Settings, Status};
-use outvote::{Answer, Client, Embedded, Node};
+use outvote::{Answer, Application, Client, Embedded, Node};
 use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -157,4 +158,45 @@ async fn a_single_replica_reports_its_lost_voting_state_and_does_not_start_over(
     let lost = Embedded::open(folder.path(), Counter::default()).await.unwrap_err();
     assert!(lost.to_string().contains("has lost this replica's voting state"), "{lost}");
     assert!(lost.to_string().contains("were left unchanged"), "{lost}");
+}
+
+/// The counter with a named logic.
+struct Named(&'static str);
+
+impl Application for Named {
+    fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        Counter::default().apply(context, operation, state)
+    }
+
+    fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
+        Counter::default().query(query, state)
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::named(self.0)
+    }
+}
+
+// E26
+#[tokio::test(flavor = "multi_thread")]
+async fn an_edited_program_is_told_how_to_continue_after_a_crash() {
+    let folder = tempfile::tempdir().unwrap();
+    let place = folder.path().join("counter");
+    let count_with = async |logic: &'static str| {
+        let counter = Embedded::open(&place, Named(logic)).await.unwrap();
+        let count = up(&counter.client().await.unwrap()).await;
+        counter.stop().await;
+        count
+    };
+    assert_eq!(count_with("old").await, 1);
+    // A crash leaves a state that lacks the log's last blocks.
+    let state = place.join("data/state.redb");
+    let saved = fs::read(&state).unwrap();
+    assert_eq!(count_with("old").await, 2);
+    fs::write(&state, saved).unwrap();
+
+    let refusal = Embedded::open(&place, Named("new")).await.unwrap_err().to_string();
+    assert!(refusal.contains("`Logic::named(\"old\")`"), "{refusal}");
+    assert_eq!(count_with("old").await, 3);
+    assert_eq!(count_with("new").await, 4);
 }
