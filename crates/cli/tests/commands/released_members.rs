@@ -74,8 +74,7 @@ async fn replace_one(folder: &Path) {
     let has_state = |node: &RunningNode| {
         let report = node.handle().report();
         let own = report.replicas.get(usize::from(report.me));
-        report.epoch == file.committee.epoch.0 + 1
-            && own.is_some_and(|own| own.stable_checkpoint > stored.0 && !own.repairing)
+        report.epoch == 1 && own.is_some_and(|own| own.stable_checkpoint > stored.0 && !own.repairing)
     };
     until_async("all have entered", TIMEOUT, async || nodes[1..].iter().all(has_state).then_some(())).await;
     assert_eq!(nodes[1].handle().machine_names()[0], "dee");
@@ -105,7 +104,11 @@ fn a_released_cluster_replaces_a_member() {
     for release in releases() {
         for name in CHATS.into_iter().filter(|name| archive(&release, name).is_some()) {
             let stage = unpacked(&release, name);
-            runtime.block_on(replace_one(&stage.path("demo")));
+            // A membership change has signed a replica's address, so such a chat cannot move here.
+            // In `released_private.rs`, a replica without data joins a chat of that kind.
+            if stage.path("demo/replica-0/data/log").exists() {
+                runtime.block_on(replace_one(&stage.path("demo")));
+            }
         }
     }
 }
