@@ -50,8 +50,8 @@ impl<'a> StateReader<'a> {
         self.storage.time()
     }
 
-    /// Returns true while answering a query that went through consensus. The response to such a
-    /// query is stored in a block, and replicas of earlier releases show it to any client.
+    /// Returns true while answering a query that went through consensus. Clients cannot send one,
+    /// but stored blocks and a lying leader's blocks may contain it.
     #[must_use]
     pub fn is_ordered(&self) -> bool {
         self.storage.is_ordered()

@@ -19,8 +19,7 @@ pub struct Challenge(pub [u8; 16]);
 
 impl Challenge {
     /// Returns the report name to send in [`crate::ToReplica::Inspect`] to get a status statement
-    /// with this challenge. A replica that predates status statements responds that it has no such
-    /// report.
+    /// with this challenge.
     #[must_use]
     pub fn report_name(&self) -> Blob<64> {
         Blob::new([REPORT, &self.0].concat()).unwrap_or_default()

@@ -1,5 +1,6 @@
 //! M18: upgrades a cluster of the last release in a random order and with crashes, while a client
 //! of each release keeps writing. `OUTVOTE_UPGRADE_SEEDS=3,4` selects other seeds.
+#![allow(clippy::print_stdout, reason = "a failed test shows its seed")]
 
 use crate::PROGRAM;
 use crate::door::get;

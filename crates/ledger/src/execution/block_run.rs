@@ -275,7 +275,7 @@ impl BlockRun<'_> {
             && !monitor.begin_command(&LoggedCommand { block, block_id, position, author, first_byte })
         {
             // The application had no chance to conceal the operation, so conceal it to be safe.
-            self.end_operation(&rejected_by_operators(), &context, first_byte);
+            self.end_operation(&rejected_by_operators(), context, first_byte);
             return Ok((rejected_by_operators(), true));
         }
         let done = if self.execute_twice {
@@ -293,7 +293,7 @@ impl BlockRun<'_> {
         if let Some(what) = done.differs {
             self.alarms.push(Alarm::NotDeterministic { position: context.position, what });
         }
-        self.end_operation(&done.answer, &context, first_byte);
+        self.end_operation(&done.answer, context, first_byte);
         if let Some(message) = done.panic {
             self.alarms.push(Alarm::Panicked { position: context.position, message });
         }

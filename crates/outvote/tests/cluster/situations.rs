@@ -194,7 +194,7 @@ async fn a_refused_program_leaves_the_saved_state_to_the_next_one() {
     assert!(refusal(&home, Program { name: "other", ..ORIGINAL }).contains("belongs to the application"));
     // A refused program must not claim the directory either.
     fs::remove_file(home.application_file()).unwrap();
-    assert!(refusal(&home, Program { name: "other", greeting: 2, ..ORIGINAL }).contains("`init`"));
+    assert!(refusal(&home, Program { name: "other", greeting: 2 }).contains("`init`"));
     assert_eq!(run(&home, ORIGINAL).await, WRITES + 1);
 }
 
