@@ -166,7 +166,15 @@ impl ExecutionThread {
 
     /// Runs until told to stop. A database error stops the node.
     pub(crate) fn run(&mut self, jobs: &Receiver<ExecutionJob>) -> Result<(), NodeError> {
+        // The latest stable checkpoint, until this replica has executed its block.
+        let mut stable = None;
         loop {
+            let executor = self.ledger.executor();
+            if stable.take_if(|stable| *stable <= executor.executed()).is_some()
+                && !executor.is_adopting_logic()
+            {
+                stored_outcomes::delete(&self.data);
+            }
             if let Some(threads) = &mut self.query_threads {
                 threads.tick(self.clock.now());
                 if self.ledger.needs_views_closed() {
@@ -197,10 +205,8 @@ impl ExecutionThread {
                     self.step(Input::Tick)?;
                 }
                 Ok(ExecutionJob::Step(input)) => {
-                    if matches!(input, Input::FromOrdering(ToLedger::StableLogged(_)))
-                        && !self.ledger.executor().is_adopting_logic()
-                    {
-                        stored_outcomes::delete(&self.data);
+                    if let Input::FromOrdering(ToLedger::StableLogged(sequence)) = input {
+                        stable = Some(sequence);
                     }
                     self.sinks.flush_to_consensus();
                     self.step(input)?;
