@@ -7,6 +7,9 @@
 use std::fmt;
 use std::path::Path;
 
+/// The contents of [`ReplicaFile::SavedInSnapshot`] and [`ReplicaFile::SignedForSnapshot`].
+pub const SNAPSHOT_MARKER_TEXT: &[u8] = b"This replica must not start, because a snapshot has its state.\n";
+
 /// What a backup does with a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Backup {

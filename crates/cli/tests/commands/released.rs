@@ -74,14 +74,6 @@ pub(crate) fn unpacked(release: &Path, name: &str) -> Stage {
     // The archive of a browser's profile has its replicas in the folder `first`.
     let folder = [name, "first"].map(|name| stage.path(name)).into_iter().find(|path| path.exists());
     fs::rename(folder.unwrap(), stage.path("demo")).unwrap();
-    // A release's snapshot was saved from its demo, which then refuses to start until the operator
-    // deletes these markers.
-    for entry in fs::read_dir(stage.path("demo")).unwrap() {
-        let marker = entry.unwrap().path().join(".outvote-saved");
-        if marker.exists() {
-            fs::remove_file(marker).unwrap();
-        }
-    }
     stage
 }
 

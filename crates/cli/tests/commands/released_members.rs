@@ -104,6 +104,13 @@ fn a_released_cluster_replaces_a_member() {
     for release in releases() {
         for name in CHATS.into_iter().filter(|name| archive(&release, name).is_some()) {
             let stage = unpacked(&release, name);
+            // A release's snapshot was saved from its demo, which only `outvote demo` still starts.
+            for entry in std::fs::read_dir(stage.path("demo")).unwrap() {
+                let marker = entry.unwrap().path().join(".outvote-saved");
+                if marker.exists() {
+                    std::fs::remove_file(marker).unwrap();
+                }
+            }
             // A membership change has signed a replica's address, so such a chat cannot move here.
             // In `released_private.rs`, a replica without data joins a chat of that kind.
             if stage.path("demo/replica-0/data/log").exists() {

@@ -257,7 +257,7 @@ impl ClusterDir {
     pub fn confirm_restart(&self) -> Result<(), Failure> {
         let homes = self.homes();
         if let Some(marked) = homes.iter().find(|home| SnapshotMarker::is_in(home)) {
-            SnapshotMarker::confirm(marked, false)?;
+            SnapshotMarker::confirm_local(marked)?;
         }
         homes.iter().for_each(|home| SnapshotMarker::clear(home));
         Ok(())

@@ -4,7 +4,7 @@
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::{confirm, note};
-use outvote_directory::ReplicaFile;
+use outvote_directory::{ReplicaFile, SNAPSHOT_MARKER_TEXT};
 use std::path::Path;
 
 /// How a replica's state got into a snapshot.
@@ -25,11 +25,22 @@ impl SnapshotMarker {
     }
 
     pub(crate) fn mark(self, home: &Path) -> Result<(), Failure> {
-        files::replace_public(&home.join(self.file()), b"")
+        files::replace_public(&home.join(self.file()), SNAPSHOT_MARKER_TEXT)
     }
 
     /// Succeeds if the directory has no marker, or if the operator confirms or forces the start.
     pub(crate) fn confirm(home: &Path, is_forced: bool) -> Result<(), Failure> {
+        Self::confirm_with(home, is_forced, false)
+    }
+
+    /// Like `confirm`, for a replica of `demo` or `dev`. Releases before 0.2 left an empty marker
+    /// and let scripts start such a cluster again, so it may have been in use ever since.
+    pub(crate) fn confirm_local(home: &Path) -> Result<(), Failure> {
+        let is_empty = std::fs::metadata(home.join(Self::Saved.file())).is_ok_and(|marker| marker.len() == 0);
+        Self::confirm_with(home, false, is_empty)
+    }
+
+    fn confirm_with(home: &Path, is_forced: bool, starts_without_terminal: bool) -> Result<(), Failure> {
         let marks = [Self::Signed, Self::Saved];
         let Some(mark) = marks.into_iter().find(|mark| home.join(mark.file()).exists()) else {
             return Ok(());
@@ -44,7 +55,7 @@ impl SnapshotMarker {
                  that is written from now on. Ask the operator who requested the snapshot to delete it",
             );
         }
-        if !is_forced && !confirm("Start this replica anyway?").unwrap_or(false) {
+        if !is_forced && !confirm("Start this replica anyway?").unwrap_or(starts_without_terminal) {
             return Err(Failure::usage(format!(
                 "the replica was not started. Start the new cluster's replica instead. If no new cluster \
                  uses the snapshot, add --force to `start` or `restore`, or delete {}",

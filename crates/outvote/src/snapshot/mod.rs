@@ -15,6 +15,7 @@ use crate::cluster::salt;
 use blobs::{Listed, Sources, find_missing, open_store};
 use outvote_client::{CommitteeFile, MemberEntry};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole, Verifier, sign_body, snapshot_head_error};
+use outvote_directory::SNAPSHOT_MARKER_TEXT;
 use outvote_ledger::{Application, SnapshotReader};
 use outvote_node::ReplicaFile;
 use outvote_node::{
@@ -90,7 +91,8 @@ impl Snapshot {
         let replicas = homes.iter().map(|home| open(home)).collect::<Result<Vec<_>, _>>()?;
         let (snapshot, _) = writer.run(replicas, |_| ())?;
         for path in homes.iter().map(|home| home.join(ReplicaFile::SavedInSnapshot)) {
-            atomic_file::replace(&path, b"", 0o644).map_err(|source| NodeError::Write { path, source })?;
+            atomic_file::replace(&path, SNAPSHOT_MARKER_TEXT, 0o644)
+                .map_err(|source| NodeError::Write { path, source })?;
         }
         Ok(snapshot)
     }
