@@ -190,17 +190,3 @@ impl fmt::Debug for RecoveryCode {
         f.write_str("RecoveryCode(..)")
     }
 }
-
-impl super::OfferView {
-    /// Returns the six confirmation digits that older programs show. Replicas can forge them,
-    /// because they know every input: use [`super::PairingSecret::digits`] instead.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn digits(&self, key: &PublicKey) -> Option<String> {
-        let answer = self.answer.as_ref()?;
-        let keys = [key.0, self.person.0, self.by.0, answer.device.0, answer.encryption_key].concat();
-        let digest = Digest::of_parts(&[b"outvote digits", &keys]);
-        let number = u64::from_be_bytes(std::array::from_fn(|at| digest.0[at])) % 1_000_000;
-        Some(format!("{:03} {:03}", number / 1000, number % 1000))
-    }
-}
