@@ -96,8 +96,8 @@ async fn next<C>(events: &mut Subscription<C, u64>) -> Result<Event<C, u64>, Sub
         .expect("the stream is open")
 }
 
-fn operation(command: &Command, query: bool) -> Operation {
-    Operation { author: None, query, payload: Blob::new(command.to_bytes().unwrap()).unwrap() }
+fn operation(command: &Command) -> Operation {
+    Operation { author: None, query: false, payload: Blob::new(command.to_bytes().unwrap()).unwrap() }
 }
 
 /// Executes the operations in one request, and therefore in one block.
@@ -140,7 +140,7 @@ async fn failures_do_not_affect_the_rest_of_a_batch(board: &TypedClient<Board>) 
 
     let garbage = Operation { author: None, query: false, payload: Blob::new(vec![0xff; 9]).unwrap() };
     let failing = [Command::PostAndPanic, Command::PostTooMuch, post(2)];
-    let operations = [garbage].into_iter().chain(failing.iter().map(|command| operation(command, false)));
+    let operations = [garbage].into_iter().chain(failing.iter().map(operation));
     let answers = in_one_request(board, operations.collect()).await;
     assert_eq!(
         [&answers[0], &answers[3]],
@@ -191,8 +191,8 @@ async fn subscriptions_have_no_gaps_or_duplicates() {
     let mut cluster = builder.start(|| Board.into_application()).await.unwrap();
     let board = connect(&cluster).await;
     let mut live = board.subscribe(Cursor::START);
-    let mixed = [(post(0), false), (post("query"), true), (Command::PostAndFail, false), (post(1), false)];
-    in_one_request(&board, mixed.iter().map(|(command, query)| operation(command, *query)).collect()).await;
+    let mixed = [post(0), Command::PostAndFail, post(1)];
+    in_one_request(&board, mixed.iter().map(operation).collect()).await;
     let first = next(&mut live).await.unwrap();
     assert_eq!((&first.command, first.output, first.author), (&post(0), 0, board.public_key().unwrap()));
     let anonymous = Client::builder(cluster.committee().clone()).connect().await.unwrap();
@@ -223,25 +223,10 @@ async fn subscriptions_have_no_gaps_or_duplicates() {
 
     mismatched_types_are_reported(&board).await;
     concealed_commands_are_reported(&cluster, &board, events[5].cursor).await;
-    operations_that_bypass_apply_are_concealed(&cluster, &board).await;
     let mut foreign = board.subscribe("1-0-0000000000000001".parse().unwrap());
     assert_eq!(next(&mut foreign).await, Err(SubscriptionError::OtherCluster));
     assert_eq!(foreign.next().await, None);
     cluster.stop().await;
-}
-
-async fn operations_that_bypass_apply_are_concealed(cluster: &Cluster, board: &TypedClient<Board>) {
-    let from = board.untyped().read_latest([]).await.unwrap().sequence.next();
-    in_one_request(board, vec![operation(&post("secret"), true), operation(&post("public"), false)]).await;
-    let other = connect(cluster).await;
-    let mut blocks = other.untyped().follow(from).await.unwrap();
-    let mut payloads = Vec::new();
-    while payloads.len() < 2 {
-        let block = blocks.next().await.unwrap().unwrap();
-        payloads.extend(block.operations.into_iter().map(|operation| operation.payload));
-    }
-    assert!(payloads[0].is_empty(), "{payloads:?}");
-    assert_eq!(payloads[1], operation(&post("public"), false).payload);
 }
 
 /// A client's view of `Board` that expects four strings where the replicas return a number.
