@@ -6,9 +6,12 @@
 //!
 //! # Copy results into your own database
 //!
-//! Replicas have their own database, and a state machine must not access yours. Subscribe instead,
-//! and write each event and its cursor in one transaction. After a crash, resume from the stored
-//! cursor, so that every event is copied exactly once.
+//! Replicas have their own database, and a state machine must not access yours. Copy its results
+//! instead, and write each event and its cursor in one transaction. After a crash, resume from the
+//! stored cursor, so that every event is copied exactly once.
+//!
+//! A program that runs a replica reads them from `outvote::replica::Feed`. A client can subscribe,
+//! as below, only if the application is not [private](crate::StateMachine::PRIVATE).
 //!
 //! ```no_run
 //! # use outvote_sdk::prelude::*;

@@ -17,10 +17,11 @@ const LISTED_MAX: usize = 20;
 
 /// Computes a stopped replica's state again from its blocks, after a bug made the states differ.
 ///
-/// Correct the application first. Then stop all replicas, run this command on each, and start them
-/// again. Commands since the last checkpoint that a quorum signed may get different results, so
-/// this command lists the blocks in which it finds one, and asks whether to continue. The voting
-/// state is not changed, a replaced database is kept, and you can interrupt the command.
+/// Correct the application first, and keep its logic's name with `Logic::named`. Then stop all
+/// replicas, run this command on each, and start them again. Commands since the last checkpoint
+/// that a quorum signed may get different results, so this command lists the blocks in which it
+/// finds one, and asks whether to continue. The voting state is not changed, a replaced database is
+/// kept, and you can interrupt the command.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote rebuild --home ./ada")]
 pub struct Rebuild {

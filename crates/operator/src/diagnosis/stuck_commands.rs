@@ -104,7 +104,8 @@ fn fix(command: &CommandName, report: &ClusterStatus) -> String {
         }
         Outcome::Unknown => format!(
             "if the command never finishes, or ends the process at every start, install a corrected program \
-             on all replicas. To continue without new code, every operator must {reject}"
+             on all replicas, and keep its logic's name with `Logic::named`. To continue without new code, \
+             every operator must {reject}"
         ),
     }
 }

@@ -92,7 +92,8 @@ pub(super) fn examine(report: &ClusterStatus) -> Finding {
     if let Some(sides) = Divergence::without_quorum(report) {
         let fix = "if you are upgrading, do not upgrade more replicas, because that can lose confirmed \
              commands. Otherwise correct the program, which must not read a clock, random numbers or files, \
-             or iterate over a HashMap. Stop all replicas, and run `outvote rebuild --dry-run` on each to see \
+             or iterate over a HashMap, and keep its logic's name with `Logic::named`. \
+             Stop all replicas, and run `outvote rebuild --dry-run` on each to see \
              which results the previous or the corrected program would change. With the better program, run \
              `outvote rebuild --home DIRECTORY` with the directory of each, and start them again. Do not delete any data";
         return Finding::fail("state", sides.diagnosis(), fix);
