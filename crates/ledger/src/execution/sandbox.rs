@@ -20,10 +20,11 @@ const ADVICE: &str = "Take the time from `context.time`, use `BTreeMap` instead 
 ///
 /// ```
 /// # mod outvote {
-/// #     pub use outvote_ledger::{Answer, Application, Context, Sandbox, StateReader, StateWriter};
+/// #     pub mod application { pub use outvote_ledger::{Logic, Sandbox}; }
+/// #     pub use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 /// #     pub use outvote_types::PublicKey;
 /// # }
-/// use outvote::application::Sandbox;
+/// use outvote::application::{Logic, Sandbox};
 /// use outvote::{Answer, Application, Context, PublicKey, StateReader, StateWriter};
 ///
 /// struct Echo;
@@ -37,8 +38,8 @@ const ADVICE: &str = "Take the time from `context.time`, use `BTreeMap` instead 
 ///         Answer::done(state.get(b"last").unwrap_or_default())
 ///     }
 ///
-///     fn logic(&self) -> outvote_ledger::Logic {
-///         outvote_ledger::Logic::versioned()
+///     fn logic(&self) -> Logic {
+///         Logic::versioned()
 ///     }
 /// }
 ///

@@ -153,7 +153,7 @@ fn a_truncated_or_modified_snapshot_file_is_rejected() {
     assert!(matches!(read(&[&file[..], b"!"].concat()), Err(SnapshotError::Damaged { .. })));
     assert!(matches!(read(b"PK\x03\x04 or any other file"), Err(SnapshotError::Foreign)));
     let newer = format!("outvote snapshot {}\n", SNAPSHOT_FORMAT + 1);
-    assert!(matches!(read(newer.as_bytes()), Err(SnapshotError::Newer { found: 3 })));
+    assert!(matches!(read(newer.as_bytes()), Err(SnapshotError::Newer { found: 4 })));
     assert!(matches!(read(b"outvote snapshot 1\n\xff\xff\xff\xff"), Err(SnapshotError::Damaged { .. })));
 }
 
