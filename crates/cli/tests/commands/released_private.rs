@@ -6,7 +6,7 @@
 use crate::PROGRAM;
 use crate::hosts::{Host, Network};
 use crate::released::{holds, read, releases_with, unpacked};
-use outvote_chat::Chat;
+use outvote_chat::{Chat, NEWEST_RULES};
 use outvote_testkit::{PATIENCE, cannot_be_done_here, until};
 use serde_json::Value;
 use std::fs;
@@ -63,6 +63,14 @@ fn start(host: &mut Host, homes: &[&str]) {
     });
 }
 
+/// Until the upgrade, a device writes nothing, and so vouches for no room to the user's others.
+fn wait_for_newest_rules(host: &mut Host) {
+    until("every replica has the newest rules", PATIENCE, || {
+        let status = status(host);
+        status["replicas"].as_array()?.iter().all(|one| one["rules"]["active"] == NEWEST_RULES).then_some(())
+    });
+}
+
 fn fetches_the_large_file(host: &mut Host, release: &Path, home: &str) {
     let digest = fs::read_to_string(release.join(LARGE_DIGEST)).unwrap();
     host.run(&format!("'{PROGRAM}' chat fetch plans 4 --to large.bin --home {home}"));
@@ -81,6 +89,7 @@ fn opens(host: &mut Host, release: &Path) {
     // This replica must get everything from its peers, across the membership change.
     host.run("rm -r private/replica-2/data");
     start(host, &["replica-0", "replica-1", "replica-2", "dee"]);
+    wait_for_newest_rules(host);
     reads_the_room(host, release, "private/replica-0");
     if release.join(LARGE_DIGEST).exists() {
         fetches_the_large_file(host, release, "private/replica-0");
