@@ -136,11 +136,11 @@ fn the_old_device_refuses_forged_answers(scene: &Scene<'_>) {
     assert!(!ended.err.contains(DIGITS), "{ended:?}");
     scene.expect_refusal(&ended, "response was forged");
 
-    // They invent both answers, or one that looks like an older program's.
-    for (label, words) in [(COMMITMENT_LABEL, "response was forged"), ("Phone", "Upgrade it")] {
+    // They invent both answers, or one without a commitment.
+    for label in [COMMITMENT_LABEL, "Phone"] {
         let answer = Proposal { label: label.into(), ..scene.intruder() };
         scene.lie_about_offers(move |_, offer| offer.answer = Some(answer.clone()));
-        scene.expect_refusal(&scene.add(DECEIVED).0.end("y"), words);
+        scene.expect_refusal(&scene.add(DECEIVED).0.end("y"), "response was forged");
     }
 }
 

@@ -89,7 +89,7 @@ test('all replicas together cannot forge a link', async ({ person, demo }) => {
     await expect(added.getByRole('status')).toContainText('twelve letters');
     await added.getByRole('textbox').fill(code);
     await press(added, 'Continue');
-    await expect(added.getByRole('status')).toContainText('older version of Outvote: upgrade it');
+    await expect(added.getByRole('status')).toContainText('This code cannot be verified');
     toNew.stopLying();
   }
 
@@ -102,10 +102,10 @@ test('all replicas together cannot forge a link', async ({ person, demo }) => {
   await expect(added.getByRole('status')).toContainText('Your other device did not approve the link.');
   toOld.stopLying();
 
-  // The replicas invent an answer that looks like an older program's.
+  // The replicas invent an answer without a commitment.
   lieAboutOffers(toOld, () => ({ answer: INTRUDER }));
   await press(old, 'Show a new code');
-  await expect(old.getByRole('alert')).toContainText('Upgrade it');
+  await expect(old.getByRole('alert')).toContainText('The new device’s response was forged');
   toOld.stopLying();
 
   // They have a photograph of the letters, too.

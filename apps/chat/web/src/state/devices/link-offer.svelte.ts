@@ -15,8 +15,6 @@ const OFFER_MS = 600_000;
 const NO_DEADLINE = 2n ** 64n - 1n;
 
 const EXPIRED = 'This code has expired.';
-const OLDER_PROGRAM =
-  'The new device uses an older version of Outvote, which cannot be linked safely, so it was not added. Upgrade it, or the machine whose address it opened, and try again. If it is up to date, the machines have tampered with its response.';
 const FORGED =
   'The new device’s response was forged or changed on its way, so no device was added. Either somebody else has seen the code, or too many machines are lying.';
 
@@ -67,7 +65,7 @@ export class LinkOffer {
     this.code = code;
     const commitment = await this.#wait(code, first, ({ answer }) => answer);
     if (commitment.label !== COMMITMENT_LABEL) {
-      throw new Error(OLDER_PROGRAM);
+      throw new Error(FORGED);
     }
     this.isAnswered = true;
 
