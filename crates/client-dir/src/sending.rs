@@ -13,10 +13,12 @@ use std::pin::pin;
 use std::time::Duration;
 use tokio::sync::OnceCell;
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// After this time, an operation is saved to the outbox even if its session is not connected yet.
 const SAVE_AFTER: Duration = Duration::from_millis(1_200);
+/// The same for an operation that waits for its caller's condition.
+const SAVE_UNREADY_AFTER: Duration = Duration::from_millis(500);
 /// How long to wait for a replica's status, which only serves to explain a delay.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay before retrying a failed connection.
@@ -173,10 +175,14 @@ impl Sender {
         operation: Vec<u8>,
         ready: impl Future<Output = ()>,
     ) -> Result<SubmitResult, Error> {
+        let ready_by = Instant::now() + SAVE_UNREADY_AFTER;
+        let mut ready = pin!(ready);
         let mut connecting = pin!(self.connected());
         // If connecting fails immediately, as it does for a stopped demo, the operation is not
         // saved.
         let early = timeout(SAVE_AFTER, &mut connecting).await.ok().transpose()?;
+        // Another process may send a saved operation, and this call would then miss its outcome.
+        let is_ready = early.is_some() && timeout_at(ready_by, &mut ready).await.is_ok();
         let request = match author {
             Some(author) => self.outbox.store_with_author(author, operation.clone())?,
             None => self.outbox.store(operation.clone())?,
@@ -186,7 +192,9 @@ impl Sender {
                 sleep(RETRY).await;
             }
         }
-        ready.await;
+        if !is_ready {
+            ready.await;
+        }
         let client = self.client().await?;
         match request.deliver(client).await {
             Ok(mut finished) => {
