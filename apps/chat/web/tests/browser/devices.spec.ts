@@ -251,7 +251,7 @@ test('a second device is linked with a code, and a lost device is revoked', asyn
   await expect(rowsOfDevices(laptop)).toHaveCount(2);
   for (const lost of [phone, kim]) {
     await expect(heading(lost)).toHaveText('This device was removed');
-    await expect(lost.locator('.lead')).toContainText(/^Chrome on Linux removed it/);
+    await expect(lost.locator('.lead').first()).toContainText(/^Chrome on Linux removed it/);
   }
   await look(phone, 'struck-off-phone');
   await phone.reload();

@@ -4,11 +4,13 @@ import { expect, test } from '@playwright/test';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import { closePages, composer, expectNoProblems, lines, openPage, texts, waiting, write } from '../support/page.ts';
+import { closePages, composer, expectNoProblems, forgetProblems, lines, openPage, texts, waiting, write } from '../support/page.ts';
 import { becomeMira, tell } from '../support/story.ts';
 
 const cluster = makeCluster('upgrading');
 let gateways: Gateways;
+
+test.beforeAll(forgetProblems);
 
 test.beforeEach(async () => {
   gateways = new Gateways(cluster);
