@@ -5,7 +5,18 @@ import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { hideTab } from '../support/hidden.ts';
 import { look } from '../support/look.ts';
-import { closePages, createRoom, expectNoProblems, forgetProblems, lines, openPage, openRoom, post, search, title } from '../support/page.ts';
+import {
+  closePages,
+  createRoom,
+  expectNoProblems,
+  forgetProblems,
+  lines,
+  openPage,
+  openRoom,
+  post,
+  search,
+  title,
+} from '../support/page.ts';
 
 const COUNT = 9;
 let gateways: Gateways;

@@ -4,7 +4,17 @@ import { expect, test } from '@playwright/test';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import { closePages, composer, expectNoProblems, forgetProblems, lines, openPage, texts, waiting, write } from '../support/page.ts';
+import {
+  closePages,
+  composer,
+  expectNoProblems,
+  forgetProblems,
+  lines,
+  openPage,
+  texts,
+  waiting,
+  write,
+} from '../support/page.ts';
 import { becomeMira, tell } from '../support/story.ts';
 
 const cluster = makeCluster('upgrading');

@@ -28,7 +28,8 @@ import { ASK_MS } from './link-offer.svelte.ts';
 
 const NO_OFFER = 'This code is wrong or has expired. Check it, or get a new one on your other device.';
 const TAKEN = 'Another device has already used this code. If that was not yours, press “No” on your other device.';
-const UNPROVEN = 'This code cannot be verified, so nothing was linked. Too many machines may be lying. Try again with a new code.';
+const UNPROVEN =
+  'This code cannot be verified, so nothing was linked. Too many machines may be lying. Try again with a new code.';
 const NOT_ADDED = 'Your other device did not approve the link. Get a new code there, and try again.';
 const FORGED_OWNER =
   'The machines claim that this code belongs to a person who did not make it. Too many of them are lying, so nothing was changed. Tell the people who run them.';
