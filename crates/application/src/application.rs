@@ -37,8 +37,8 @@ pub struct Context {
 /// - Do not keep mutable data in `self`, even behind a `Mutex`. It would be missing after a
 ///   restart, and on a replica that got its state by state transfer.
 ///
-/// - Use integers and checked arithmetic such as `checked_add`. Overflow panics in some builds and
-///   wraps in others, and functions such as `f64::sin` differ between machines.
+/// - Use integers, because functions such as `f64::sin` differ between machines. An overflow
+///   rejects the operation, like any other panic.
 ///
 /// To find non-determinism, use `Sandbox` in your tests, or run replicas built
 /// with debug assertions, which execute each operation twice and log any difference. If
@@ -220,10 +220,10 @@ pub trait Application: Send + 'static {
     /// Lists the blobs that replicas must keep: the first `limit` of them whose IDs are `from` or
     /// greater, in ascending order. Blobs are large values that are stored outside the log.
     ///
-    /// Replicas accept uploads only for listed blobs, and **delete every blob that is not listed**.
-    /// The default lists none.
-    fn blobs(&self, _from: BlobId, _limit: usize, _state: &StateReader<'_>) -> Vec<KeptBlob> {
-        Vec::new()
+    /// Replicas accept uploads only for listed blobs, and delete every blob that is not listed.
+    /// The default lists none. A replica that has blobs refuses to start with that default.
+    fn blobs(&self, _from: BlobId, _limit: usize, state: &StateReader<'_>) -> Vec<KeptBlob> {
+        crate::no_blob_list(state)
     }
 
     /// Decides which transfers of a listed blob a client may make. `query` holds the bytes that the

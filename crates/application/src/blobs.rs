@@ -1,7 +1,10 @@
 //! The types with which an application tells its replica which blobs to keep, and who may transfer
 //! them.
 
+use crate::host::{self, Fault, FaultCell, ReadStorage, Rows};
+use crate::{Application, Members, StateReader};
 use outvote_types::{BlobId, WallTime};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// A blob that the application's state refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,4 +42,47 @@ pub enum BlobAccess {
     Download,
     /// The client may upload and download the blob.
     Upload,
+}
+
+/// The default body of [`Application::blobs`]. It is empty, but [`lists_blobs`] can tell it from an
+/// application's own empty list.
+#[doc(hidden)]
+#[must_use]
+pub fn no_blob_list(state: &StateReader<'_>) -> Vec<KeptBlob> {
+    state.faults.has_no_blob_list.set(true);
+    Vec::new()
+}
+
+/// Returns false if the application leaves [`Application::blobs`] at its default.
+#[doc(hidden)]
+#[must_use]
+pub fn lists_blobs(application: &dyn Application) -> bool {
+    let faults = FaultCell::default();
+    let list = || application.blobs(BlobId::MIN, 1, &host::reader(&EmptyState, &faults));
+    // The default body never panics.
+    catch_unwind(AssertUnwindSafe(list)).is_err() || !faults.has_no_blob_list.get()
+}
+
+struct EmptyState;
+
+impl ReadStorage for EmptyState {
+    fn read(&self, _: &[u8], _: bool) -> Result<Option<Vec<u8>>, Fault> {
+        Ok(None)
+    }
+
+    fn read_range(&self, _: &[u8], _: &[u8], _: usize, _: bool) -> Result<Rows, Fault> {
+        Ok(Rows::new())
+    }
+
+    fn is_ordered(&self) -> bool {
+        false
+    }
+
+    fn members(&self) -> Option<&Members> {
+        None
+    }
+
+    fn time(&self) -> WallTime {
+        WallTime(0)
+    }
 }

@@ -93,6 +93,8 @@ impl Fault {
 pub struct FaultCell {
     first: RefCell<Option<Fault>>,
     accesses_after_fault: Cell<u32>,
+    /// Whether the default body of `Application::blobs` has run.
+    pub(crate) has_no_blob_list: Cell<bool>,
 }
 
 impl FaultCell {

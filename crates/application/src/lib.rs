@@ -27,7 +27,7 @@ pub use access::{
 pub use account::Account;
 pub use application::{Application, Context};
 pub use authorship::Authorship;
-pub use blobs::{BlobAccess, KeptBlob};
+pub use blobs::{BlobAccess, KeptBlob, lists_blobs, no_blob_list};
 pub use logic::Logic;
 pub use members::Members;
 pub use outvote_types::Answer;

@@ -56,10 +56,10 @@ pub trait Sign {
     fn public_key(&self) -> PublicKey;
     /// Makes a valid signature on `bytes` that differs for each `salt`, and is always the same for
     /// the same salt. Clients need this to tell their requests from those of another client with
-    /// the same key. The default returns `None`, which means that the signer cannot do this.
-    fn sign_salted(&self, _bytes: &[u8; 65], _salt: &[u8]) -> Option<Signature> {
-        None
-    }
+    /// the same key, and to keep strangers from confirming a guess of a private request.
+    ///
+    /// Return `None` only if the signer cannot do this. Its requests then lack both protections.
+    fn sign_salted(&self, bytes: &[u8; 65], salt: &[u8]) -> Option<Signature>;
 }
 
 impl Sign for KeyPair {
@@ -75,6 +75,9 @@ impl Sign for KeyPair {
 }
 
 impl<S: Scheme + ?Sized> Sign for S {
+    fn sign_salted(&self, _: &[u8; 65], _: &[u8]) -> Option<Signature> {
+        None
+    }
     fn sign(&self, bytes: &[u8; 65]) -> Signature {
         Scheme::sign(self, bytes)
     }

@@ -37,7 +37,7 @@ pub use execution::{LoggedCommand, Monitor};
 pub use memory::MemoryBackend;
 pub use outvote_application::{Account, BlobAccess, KeptBlob, Logic};
 #[doc(hidden)]
-pub use outvote_application::{rules, schema};
+pub use outvote_application::{lists_blobs, rules, schema};
 pub use outvote_types::Answer;
 pub use result::{Alarm, BlockResult, ExecutedOperation};
 pub use snapshot_file::{

@@ -21,8 +21,8 @@ const RESPONSE_TAG: u8 = 1;
 /// - Use only the context, the command and the state. Take the time from `context.time`. Do not use
 ///   clocks, randomness, files or the iteration order of a `HashMap`.
 /// - Keep all data in [`Table`](crate::Table)s. Data in `self` is lost when a replica restarts.
-/// - Use checked arithmetic on numbers that come from clients, because overflow panics in debug
-///   builds and wraps in release builds. Functions such as `f64::sin` differ between machines.
+/// - Use integers, because functions such as `f64::sin` differ between machines. An overflow
+///   rejects the command, like any other panic.
 ///
 /// `TypedSandbox` and debug builds run each command repeatedly and report any
 /// difference. Each associated type must derive `Serialize` and `Deserialize`. Use `()` for those
@@ -93,9 +93,9 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Clients that were built with another number then get
     /// [`CallError::TypesChanged`](crate::CallError::TypesChanged) instead of misreading responses.
     ///
-    /// Under rules version 1, a lying leader can put a query into a block, where different
-    /// responses make the replicas' states differ. Later [rules](Self::RULES) reject such queries,
-    /// so switch the rules first, or stop all replicas for this upgrade.
+    /// A changed response needs a new [logic](Self::logic) name, which `logic!()` gives it, because
+    /// a lying leader can put a query into a block. [Rules](Self::RULES) after version 1 reject
+    /// such queries.
     const QUERY_VERSION: u16 = 1;
 
     /// Executes a command. `context.author` is the verified public key of its sender.
@@ -134,8 +134,7 @@ pub trait StateMachine: Sized + Send + 'static {
     /// - A field or variant with a new name and the same shape counts as renamed. Changes of
     ///   meaning, and swapped tuple items of the same type, are not detected.
     /// - A type that cannot be described is not checked, and causes a warning. Examples are types
-    ///   with their own [`Codec`] or with `#[serde(alias)]`, and keys without a
-    ///   [`key_shape`](crate::table::Key::key_shape).
+    ///   with their own [`Codec`] or with `#[serde(alias)]`.
     fn tables(&self, tables: &mut TableList);
 
     /// Return a copy, such as `Some(Self)`, to run queries on their own threads, where a slow one
@@ -194,10 +193,10 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Lists the [blobs](crate::blobs) that replicas must keep: the first `limit` of them whose IDs
     /// are `from` or greater, in ascending order.
     ///
-    /// Replicas accept uploads only for listed blobs, and **delete every blob that is not listed**.
-    /// The default lists none.
-    fn blobs(&self, _from: BlobId, _limit: usize, _state: &StateReader<'_>) -> Vec<KeptBlob> {
-        Vec::new()
+    /// Replicas accept uploads only for listed blobs, and delete every blob that is not listed.
+    /// The default lists none. A replica that has blobs refuses to start with that default.
+    fn blobs(&self, _from: BlobId, _limit: usize, state: &StateReader<'_>) -> Vec<KeptBlob> {
+        outvote_application::no_blob_list(state)
     }
 
     /// Decides whether a client that presents `query` may upload or download a listed blob. Use

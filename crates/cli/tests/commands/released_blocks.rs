@@ -2,6 +2,7 @@
 
 use crate::released::{read, releases, second_release, unpacked};
 use outvote::application::Sandbox;
+use outvote::blobs::{BlobId, KeptBlob};
 use outvote::{Answer, Application, Context, Digest, NodeDir, PublicKey, StateReader, StateWriter};
 use outvote_chat::{
     Chat, ChatAnswer, ChatOperation, Invitation, NEWEST_RULES, Registration, rules_statement,
@@ -33,6 +34,10 @@ impl Application for Watched {
 
     fn application_name(&self) -> Option<&str> {
         Chat.application_name()
+    }
+
+    fn blobs(&self, from: BlobId, limit: usize, state: &StateReader<'_>) -> Vec<KeptBlob> {
+        Chat.blobs(from, limit, state)
     }
 
     fn logic(&self) -> outvote::application::Logic {

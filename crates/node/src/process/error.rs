@@ -80,6 +80,13 @@ pub enum NodeError {
          in Cargo.toml"
     )]
     PanicsAbort,
+    /// The program was built without overflow checks, so a command could store a wrong number.
+    #[error(
+        "this program is built without overflow checks, so an overflow in the application would store a \
+         wrong number instead of rejecting the command. Add `overflow-checks = true` under \
+         `[profile.release]` in Cargo.toml"
+    )]
+    OverflowWraps,
     /// The committee file is invalid.
     #[error("{path}: {error}")]
     Committee {

@@ -14,7 +14,7 @@ use outvote_directory::start::{
 use outvote_directory::{Reason, Refusal, ReplicaFile};
 use outvote_ledger::execution::was_created_with_rules;
 use outvote_ledger::rules::{RULES_KEY, unsupported, version_at};
-use outvote_ledger::{Application, Executor};
+use outvote_ledger::{Application, Executor, lists_blobs};
 use outvote_replica::may_vote;
 use outvote_session::{CommitteeFileError, check_parameters};
 use outvote_storage::{
@@ -157,7 +157,10 @@ impl<'a> Inspection<'a> {
     pub(super) fn inspect_program(&mut self, application: &dyn Application, types: Option<&Upgrade>) {
         let is_recorded = check_first_rules(self.home, self.identity.lineage.first(), application)
             .and_then(|()| self.home.is_assigned_to(application.application_name()))
-            .and_then(|is_recorded| types.map_or(Ok(()), Upgrade::check).map(|()| is_recorded));
+            .and_then(|is_recorded| types.map_or(Ok(()), Upgrade::check).map(|()| is_recorded))
+            .and_then(|is_recorded| {
+                check_blob_list(self.path(ReplicaFile::Blobs), application).map(|()| is_recorded)
+            });
         match is_recorded {
             Ok(true) => {}
             Ok(false) => self.facts.program = Program::Unrecorded,
@@ -328,6 +331,18 @@ impl<'a> Inspection<'a> {
         }
         Ok(())
     }
+}
+
+/// Fails if the replica has blobs, and the application would lose them all because it has no list.
+fn check_blob_list(path: PathBuf, application: &dyn Application) -> Result<(), NodeError> {
+    let has_blobs = path.read_dir().is_ok_and(|mut files| files.next().is_some());
+    if !has_blobs || lists_blobs(application) {
+        return Ok(());
+    }
+    let message = "this replica stores blobs, but the application does not implement `blobs`, so all of \
+        them would be deleted. Implement that method, also in any wrapper around the application. To \
+        delete the blobs, return an empty list";
+    Err(NodeError::Config { path, line: 0, message: message.into() })
 }
 
 /// Fails if the application does not support the cluster's initial rules version. Its state would

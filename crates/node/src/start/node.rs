@@ -329,6 +329,9 @@ fn check_settings(settings: &Settings) -> Result<(), NodeError> {
     if cfg!(panic = "abort") {
         return Err(NodeError::PanicsAbort);
     }
+    if cfg!(overflow_wraps) {
+        return Err(NodeError::OverflowWraps);
+    }
     // A configuration that was built in code has not been validated yet.
     settings.check().map_err(NodeError::Unsound)
 }

@@ -6,6 +6,7 @@
     reason = "a test stops at the first surprise"
 )]
 
+mod build_settings;
 mod clocks;
 mod config;
 mod guard;

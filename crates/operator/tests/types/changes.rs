@@ -3,7 +3,7 @@
 use super::Declared;
 use outvote::codec::Codec;
 use outvote::prelude::*;
-use outvote::table::{AsKey, Key};
+use outvote::table::Key;
 use outvote::{Application as _, NodeDir};
 use outvote_node::shapes::{Schema, Upgrade};
 use serde_json::json;
@@ -49,18 +49,6 @@ struct OwnLength;
 impl<'de> serde::Deserialize<'de> for OwnLength {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_tuple(usize::MAX, serde::de::IgnoredAny).map(|_| Self)
-    }
-}
-
-struct OwnKey;
-
-impl AsKey<Self> for OwnKey {
-    fn write_key(&self, _: &mut Vec<u8>) {}
-}
-
-impl Key for OwnKey {
-    fn read_key(_: &mut &[u8]) -> Option<Self> {
-        Some(Self)
     }
 }
 
@@ -120,7 +108,6 @@ fn only_the_parts_that_cannot_be_described_get_a_warning() {
         (schema::<(), (Panicking, u8)>(), "`value.1` cannot be described"),
         (schema::<(), Endless>(), "nested too deeply"),
         (schema::<(), OwnLength>(), "a tuple with too many items"),
-        (schema::<(u8, OwnKey), ()>(), "`key.1` cannot be described, because it does not implement"),
     ] {
         let warnings = warnings(schema);
         assert!(warnings.contains(expected), "{warnings}");

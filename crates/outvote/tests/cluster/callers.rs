@@ -178,6 +178,9 @@ async fn a_stranger_learns_nothing_with_200_ms_of_delay_each_way() {
 struct Elsewhere(PublicKey);
 
 impl Sign for Elsewhere {
+    fn sign_salted(&self, _: &[u8; 65], _: &[u8]) -> Option<Signature> {
+        None
+    }
     fn sign(&self, _: &[u8; 65]) -> Signature {
         Signature::default()
     }

@@ -69,6 +69,21 @@ async fn a_directory_belongs_to_the_first_named_application_and_still_opens_with
     assert_eq!(home.application().unwrap().as_deref(), Some("counter"));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_application_without_a_list_of_blobs_does_not_start_on_stored_blobs() {
+    let folder = TempDir::new().unwrap();
+    let home = home(&folder);
+    serve(&home, None).await.unwrap();
+    let blob = home.root().join("data/blobs/photo.blob");
+    std::fs::create_dir_all(blob.parent().unwrap()).unwrap();
+    serve(&home, None).await.unwrap();
+
+    std::fs::write(&blob, "photo").unwrap();
+    let refused = serve(&home, None).await.unwrap_err().to_string();
+    assert!(refused.contains("does not implement `blobs`"), "{refused}");
+    assert!(blob.exists());
+}
+
 // The process that created the directory was killed just before it removed the marker for an
 // incomplete directory.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -41,11 +41,9 @@ pub trait Key: AsKey<Self> + Sized {
     fn read_key(bytes: &mut &[u8]) -> Option<Self>;
 
     /// Describes the encoding for [`StateMachine::tables`](crate::StateMachine::tables). Return the
-    /// shape of the key type that you delegate to. By default, changes to the key are not detected.
+    /// shape of the key type that you delegate to, so that replicas notice a change of the key.
     #[must_use]
-    fn key_shape() -> KeyShape {
-        KeyShape(Shape::Unknown("it does not implement `Key::key_shape`".into()))
-    }
+    fn key_shape() -> KeyShape;
 }
 
 macro_rules! key_shape {
