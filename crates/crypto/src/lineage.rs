@@ -4,7 +4,7 @@ use crate::epoch_change::check_epoch_change_after;
 use crate::scheme::Verify;
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{
-    ChangeError, Committee, Epoch, EpochBase, EpochChangeError, EpochChangeProof, Header, Sequence,
+    ChangeError, Committee, Epoch, EpochBase, EpochChangeError, EpochChangeProof, Header, Member, Sequence,
 };
 
 /// A verified chain of committees: the genesis committee, and each later committee with the epoch
@@ -107,7 +107,8 @@ impl CommitteeChain {
         let Some(final_block) = self.final_blocks().take(ended).last() else {
             return EpochBase::genesis(self.first());
         };
-        let former_keys = self.committees.iter().take(ended).flat_map(Committee::keys).collect();
+        let former = self.committees.iter().take(ended).flat_map(|committee| committee.members.iter());
+        let former_keys = former.flat_map(Member::keys).collect();
         EpochBase {
             sequence: final_block.sequence,
             id: final_block.id(),

@@ -9,7 +9,8 @@ use crate::{Reason, Refusal, Remedy};
 /// What is in the directory that is being restored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// It is absent or empty, or an interrupted command has only begun to fill it.
+    /// It is absent or empty, has only keys that no cluster can count on, or an interrupted command
+    /// has only begun to fill it.
     Empty,
     /// It is a backup.
     Backup,

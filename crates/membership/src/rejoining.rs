@@ -119,8 +119,8 @@ impl MembershipState {
             .filter_map(|entry| Some((entry.change.id(), self.request_in(entry)?)))
             .collect();
         let (present, known) = (self.lineage.present(), std::mem::take(&mut self.rejoining.requests));
-        self.rejoining.contested.retain(|old, _| present.keys().any(|key| key == *old));
-        self.rejoining.approved.retain(|old, _| present.keys().any(|key| key == *old));
+        self.rejoining.contested.retain(|old, _| present.has_key(old));
+        self.rejoining.approved.retain(|old, _| present.has_key(old));
         for (id, new) in open {
             let mut request = known.get(&id).copied().unwrap_or(new);
             let (old, is_own) = (request.old, request.member.consensus_key == key.public_key());

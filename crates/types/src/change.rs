@@ -174,8 +174,9 @@ impl Change {
     /// Fails if the committee `present` may not make this change.
     pub fn members_after(&self, present: &Committee) -> Result<Vec<Member>, ChangeError> {
         self.quorum_after(present.quorum()?)?;
-        let mut keys: alloc::collections::BTreeSet<PublicKey> = present.keys().collect();
-        if let Some(key) = self.come.iter().flat_map(Member::keys).find(|key| !keys.insert(*key)) {
+        let mut keys = alloc::collections::BTreeSet::<PublicKey>::new();
+        let is_used = |key: &PublicKey| present.has_key(key) || !keys.insert(*key);
+        if let Some(key) = self.come.iter().flat_map(Member::keys).find(is_used) {
             return Err(ChangeError::UsedKey(key));
         }
         // H1: joining replicas take over the IDs of leaving replicas, and any others are appended.

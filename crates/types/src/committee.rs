@@ -204,9 +204,17 @@ impl Committee {
         self.epoch
     }
 
-    /// Returns the consensus key and the connection key of every member.
-    pub fn keys(&self) -> impl Iterator<Item = PublicKey> + '_ {
-        self.members.iter().flat_map(Member::keys)
+    /// Returns the ID of the member that has `key` as its consensus key or its connection key.
+    #[must_use]
+    pub fn owner_of(&self, key: &PublicKey) -> Option<ReplicaId> {
+        let index = self.members.iter().position(|member| member.keys().contains(key))?;
+        u16::try_from(index).ok().map(ReplicaId)
+    }
+
+    /// Returns true if `key` is a member's consensus key or connection key.
+    #[must_use]
+    pub fn has_key(&self, key: &PublicKey) -> bool {
+        self.owner_of(key).is_some()
     }
 
     /// Returns a separate digest for each field that the configuration digest covers, labelled with

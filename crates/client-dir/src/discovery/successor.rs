@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::{following, seen};
 use outvote_client::ClientError;
 use outvote_crypto::{Check, Verifier};
-use outvote_types::{Committee, Digest, MigrationCertificate, Sequence, Signable as _, WallTime};
+use outvote_types::{Digest, MigrationCertificate, ReplicaId, Sequence, Signable as _, WallTime};
 
 /// How many members of a cluster respond.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,14 +87,13 @@ impl Signer {
             return Ok(Self::Unknown);
         }
         let known = following::stored(dir)?;
-        if let Some(id) = known.file.committee.keys().position(|member| member == key) {
+        if let Some(id) = known.file.committee.owner_of(&key).map(ReplicaId::index) {
             // Machines choose their own names, so only the number tells them apart.
             let name = known.names.get(id).filter(|name| !name.is_empty()).map(|name| format!(", {name}"));
             return Ok(Self::Member(format!("replica {id}{}", name.unwrap_or_default())));
         }
-        let has_key = |committee: &Committee| committee.keys().any(|member| member == key);
-        let was_member = known.lineage.committees().iter().any(|(_, committee)| has_key(committee))
-            || dir.handovers().iter().any(|earlier| has_key(&earlier.record.committee));
+        let was_member = known.lineage.committees().iter().any(|(_, committee)| committee.has_key(&key))
+            || dir.handovers().iter().any(|earlier| earlier.record.committee.has_key(&key));
         Ok(if was_member { Self::FormerMember } else { Self::Unknown })
     }
 }

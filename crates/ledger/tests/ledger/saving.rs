@@ -25,6 +25,23 @@ fn an_idle_ledger_saves_its_state_with_growing_gaps_until_the_next_checkpoint() 
 }
 
 #[test]
+fn an_eager_ledger_saves_every_block_at_once() {
+    let mut ledger = opened_with(&MemoryBackend::new(), 16);
+    ledger.save_when_idle();
+    ledger.save_eagerly(true);
+    let mut now = Instant(0);
+    for (number, block) in (1..).zip(blocks(&mut Chain::new(), 1..=9)) {
+        ledger.step(now, ToLedger::Ordered(block).into()).unwrap();
+        let end = now.plus(50_000);
+        while let Some(due) = ledger.wake_at().filter(|due| *due <= end) {
+            now = due;
+            ledger.step(now, Input::Tick).unwrap();
+        }
+        assert_eq!(ledger.executor().flushed(), Sequence(number));
+    }
+}
+
+#[test]
 fn a_restart_can_begin_at_the_last_checkpoint_or_at_the_saved_state() {
     for (keeps_savepoint, first) in [(true, 4), (false, 6)] {
         let mut backend = MemoryBackend::new();

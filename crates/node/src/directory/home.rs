@@ -124,6 +124,15 @@ impl NodeDir {
         })
     }
 
+    /// Returns the marker which says that this replica's state was saved in a snapshot, if there is
+    /// one. A signature's marker takes precedence.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn snapshot_marker(&self) -> Option<ReplicaFile> {
+        let markers = [ReplicaFile::SignedForSnapshot, ReplicaFile::SavedInSnapshot];
+        markers.into_iter().find(|marker| self.root.join(marker).exists())
+    }
+
     /// Returns the path of `keys/consensus.key`.
     #[must_use]
     pub fn consensus_key(&self) -> PathBuf {

@@ -23,8 +23,7 @@ fn keys_of(home: &NodeDir, roster: &LoadedMembership) -> Result<NodeKeys, NodeEr
     home.keys().map_err(|error| {
         let lineage = Arc::clone(&roster.membership.known().lineage);
         let link = KeyFile::load(&home.link_key(), KeyRole::Link).ok().map(|key| key.public_key());
-        let has_left =
-            |key| lineage.base().former_keys.contains(&key) && lineage.present().keys().all(|own| own != key);
+        let has_left = |key| lineage.base().former_keys.contains(&key) && !lineage.present().has_key(&key);
         if link.is_some_and(has_left) { NodeError::Left { home: home.root().into() } } else { error }
     })
 }
@@ -44,7 +43,7 @@ pub(crate) fn check_link_key(home: &NodeDir, identity: &Identity, keys: &NodeKey
             })
         }
         // A node that has only a member's link key must not start as a new machine.
-        None if committee.keys().any(|key| key == link) => check_member(home, identity, keys),
+        None if committee.has_key(&link) => check_member(home, identity, keys),
         _ => Ok(()),
     }
 }

@@ -94,8 +94,29 @@ impl Disk {
         watch: &Arc<DiskWatch>,
         intent: Intent,
     ) -> Result<(Self, Released), NodeError> {
-        let (mut opening, released) =
-            Opening::decide(home, config, identity, keys, application, watch, intent)?;
+        let (opening, released) = Opening::decide(home, config, identity, keys, application, watch, intent)?;
+        Ok((Self::of(opening)?, released))
+    }
+
+    /// Like `open`, for a replica that goes on to run. `check` can still refuse once the directory
+    /// is locked, and before anything is changed.
+    pub(crate) fn open_to_run(
+        home: &NodeDir,
+        config: &Settings,
+        identity: &Identity,
+        keys: &NodeKeys,
+        application: Box<dyn Application>,
+        watch: &Arc<DiskWatch>,
+        check: impl FnOnce() -> Result<(), NodeError>,
+    ) -> Result<(Self, Released), NodeError> {
+        let (opening, released) =
+            Opening::decide(home, config, identity, keys, application, watch, Intent::Run)?;
+        check()?;
+        Ok((Self::of(opening)?, released))
+    }
+
+    /// Performs the plan.
+    fn of(mut opening: Opening<'_>) -> Result<Self, NodeError> {
         for step in opening.plan.clone() {
             opening.perform(step)?;
         }
@@ -105,7 +126,7 @@ impl Disk {
         ledger.set_monitor(monitor.clone());
         // C27: a replica without its savepoint has no checkpoint that its peers could copy.
         ledger.allow_early_checkpoint();
-        Ok((Self { logs, log, ledger, upgrade, monitor }, released))
+        Ok(Self { logs, log, ledger, upgrade, monitor })
     }
 }
 

@@ -100,6 +100,12 @@ impl StoppedReplica {
         Ok(replica)
     }
 
+    /// Returns a guard that keeps the directory locked after this replica is dropped.
+    #[must_use]
+    pub fn directory_lock(&self) -> impl Send + use<> {
+        self.folders.clone()
+    }
+
     /// Executes all blocks up to `id`, which the caller knows to be committed. Returns false, and
     /// executes nothing, if any of them is missing.
     ///

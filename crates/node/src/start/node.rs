@@ -17,8 +17,6 @@ use crate::serving::{
     ServingState, drive_membership,
 };
 use outvote_crypto::{Ed25519, Scheme};
-use outvote_directory::ReplicaFile;
-use outvote_directory::start::Intent;
 use outvote_ledger::Application;
 use outvote_transport::{Connector, LinkKey, Port, Transport};
 use std::net::SocketAddr;
@@ -49,6 +47,7 @@ pub struct Node {
     site: Option<PublicSite>,
     /// Whether the replica starts although its state was saved in a snapshot.
     ignores_snapshot: bool,
+    saves_eagerly: bool,
     web_address: Option<String>,
 }
 
@@ -77,6 +76,7 @@ impl Node {
             opens_ports: false,
             site: None,
             ignores_snapshot: false,
+            saves_eagerly: false,
             web_address: None,
         }
     }
@@ -172,6 +172,15 @@ impl Node {
         self
     }
 
+    /// E18: saves the state after every write, so that the next program can have another logic even
+    /// if this one is killed.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn saving_eagerly(mut self) -> Self {
+        self.saves_eagerly = true;
+        self
+    }
+
     /// Returns the replica directory.
     #[must_use]
     pub const fn home(&self) -> &NodeDir {
@@ -208,10 +217,11 @@ impl Node {
     }
 
     async fn begin(self) -> Result<RunningNode, NodeError> {
-        if !self.ignores_snapshot {
-            refuse_after_snapshot(&self.home)?;
-        }
-        let Self { home, settings, application, rules, routes, listeners, site, .. } = self;
+        let Self { home, settings, application, rules, routes, listeners, site, ignores_snapshot, .. } = self;
+        let check_marker = || if ignores_snapshot { Ok(()) } else { refuse_after_snapshot(&home) };
+        // The new cluster may have taken the ports, and that error would mislead. The check that
+        // counts follows once the directory is locked.
+        check_marker()?;
         check_settings(&settings)?;
         let (roster, keys, identity) = load_identity(&home)?;
         let age = settings.limits.history_age(&*application, &identity);
@@ -224,8 +234,9 @@ impl Node {
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let is_private = application.is_private();
-        let (Disk { logs, log, ledger, upgrade, monitor }, released) =
-            Disk::open(&home, &settings, &identity, &keys, application, &watch, Intent::Run)?;
+        let (Disk { logs, log, mut ledger, upgrade, monitor }, released) =
+            Disk::open_to_run(&home, &settings, &identity, &keys, application, &watch, check_marker)?;
+        ledger.save_eagerly(self.saves_eagerly);
         let upgrade = record_types_unless_waiting(upgrade, ledger.executor())?;
         let state =
             Arc::new(ServingState::new(&identity, roster.membership).private(is_private).through(&connector));
@@ -345,9 +356,8 @@ fn verify_threads() -> usize {
 /// Fails if another cluster may have continued from this replica's state, because that cluster
 /// would lack whatever this one confirms.
 fn refuse_after_snapshot(home: &NodeDir) -> Result<(), NodeError> {
-    let markers =
-        [ReplicaFile::SignedForSnapshot, ReplicaFile::SavedInSnapshot].map(|file| home.root().join(file));
-    let Some(path) = markers.into_iter().find(|path| path.exists()) else { return Ok(()) };
+    let Some(marker) = home.snapshot_marker() else { return Ok(()) };
+    let path = home.root().join(marker);
     let message = "this replica's state was saved in a snapshot, so restarting it could create a second, \
         conflicting history. Start the new cluster instead. If no new cluster uses the snapshot, delete this file";
     Err(NodeError::Config { path, line: 0, message: message.into() })

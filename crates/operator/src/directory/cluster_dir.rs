@@ -3,12 +3,13 @@
 
 use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
-use crate::common::files::{self, CONFIG_BYTES_MAX};
+use crate::common::files;
 use crate::common::home_dir::{committee_text, lineage_at};
 use crate::snapshot_marker::SnapshotMarker;
 use crate::snapshot_source::SnapshotSource;
 use outvote::committee::Member;
 use outvote::replica::{InitialState, NodeKeys};
+use outvote::setup::steps::set_listen_addresses;
 use outvote::{CommitteeFile, NodeDir, NodeError};
 use outvote_client::MemberEntry;
 use outvote_client_dir::ClientDir;
@@ -256,7 +257,7 @@ impl ClusterDir {
     /// Fails unless the operator agrees in a terminal.
     pub fn confirm_restart(&self) -> Result<(), Failure> {
         let homes = self.homes();
-        if let Some(marked) = homes.iter().find(|home| SnapshotMarker::is_in(home)) {
+        if let Some(marked) = homes.iter().find(|home| NodeDir::new(home).snapshot_marker().is_some()) {
             SnapshotMarker::confirm_local(marked)?;
         }
         homes.iter().for_each(|home| SnapshotMarker::clear(home));
@@ -333,11 +334,7 @@ impl ClusterDir {
         }
         for (home, listen_addr) in self.homes().into_iter().zip(listen_addrs) {
             if configured_addresses(&home)? != *listen_addr {
-                let path = NodeDir::new(&home).config();
-                let text = files::read(&path, CONFIG_BYTES_MAX)?;
-                // Replace the file atomically, because a truncated configuration would silently
-                // have different settings.
-                files::replace_public(&path, with_addresses(&text, *listen_addr).as_bytes())?;
+                set_listen_addresses(&NodeDir::new(&home), listen_addr.peer, listen_addr.http)?;
             }
             let Some(&(id, _)) = members.iter().find(|(_, member)| *member == home) else { continue };
             if let (Some(address), Some(http_address)) = (file.addresses.get_mut(id), file.http.get_mut(id)) {
@@ -409,24 +406,6 @@ pub(crate) fn connect_address(address: SocketAddr) -> String {
     } else {
         address.to_string()
     }
-}
-
-/// Replaces the listen addresses in a configuration, preserving all other lines, including the
-/// user's edits.
-pub(crate) fn with_addresses(text: &str, ListenAddresses { peer, http }: ListenAddresses) -> String {
-    // The section `[https]` also has a key named `listen`.
-    let mut is_network = true;
-    let lines = text.lines().map(|line| {
-        if let Some(section) = line.trim_start().strip_prefix('[') {
-            is_network = section.trim_start().starts_with("network");
-        }
-        match line.split('=').next().map(str::trim).filter(|_| is_network) {
-            Some("listen") => format!("listen = \"{peer}\""),
-            Some("http") => format!("http = \"{http}\""),
-            _ => line.to_string(),
-        }
-    });
-    lines.collect::<Vec<_>>().join("\n") + "\n"
 }
 
 /// Returns true if a file with this name belongs in a cluster directory.

@@ -4,6 +4,7 @@
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::{confirm, note};
+use outvote::NodeDir;
 use outvote_directory::{ReplicaFile, SNAPSHOT_MARKER_TEXT};
 use std::path::Path;
 
@@ -41,15 +42,12 @@ impl SnapshotMarker {
     }
 
     fn confirm_with(home: &Path, is_forced: bool, starts_without_terminal: bool) -> Result<(), Failure> {
-        let marks = [Self::Signed, Self::Saved];
-        let Some(mark) = marks.into_iter().find(|mark| home.join(mark.file()).exists()) else {
-            return Ok(());
-        };
+        let Some(marker) = NodeDir::new(home).snapshot_marker() else { return Ok(()) };
         note(
             "warning: this replica's state was saved in a snapshot. If a new cluster has started from \
              that snapshot, restarting this cluster creates a second, conflicting history",
         );
-        if mark == Self::Signed {
+        if marker == Self::Signed.file() {
             note(
                 "your signature on the snapshot stays valid, but the snapshot will not include anything \
                  that is written from now on. Ask the operator who requested the snapshot to delete it",
@@ -59,15 +57,10 @@ impl SnapshotMarker {
             return Err(Failure::usage(format!(
                 "the replica was not started. Start the new cluster's replica instead. If no new cluster \
                  uses the snapshot, add --force to `start` or `restore`, or delete {}",
-                home.join(mark.file()).display()
+                home.join(marker).display()
             )));
         }
         Ok(())
-    }
-
-    /// Returns true if the directory has a marker.
-    pub(crate) fn is_in(home: &Path) -> bool {
-        [Self::Signed, Self::Saved].iter().any(|marker| home.join(marker.file()).exists())
     }
 
     /// Removes the markers. Call this only once the start cannot be refused any more.

@@ -86,7 +86,7 @@ async fn serve(
 
 impl Replica {
     async fn start(&mut self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let node = hooks.open_node(self.home.clone())?;
+        let node = hooks.open_node(self.home.clone())?.saving_eagerly();
         let (id, http) = (self.id, format!("http://{}", node.config().network.http));
         self.running = Some(node.start().await?);
         output.print(&json!({"id": id, "running": true, "http": http}), |_| {

@@ -81,8 +81,7 @@ pub fn back_up_with<E: From<SetupError>>(
                 );
             }
             Ok(None) => SetupError::Backup(format!(
-                "the process that uses {} does not make backups. If it is a replica of an older version, \
-                 restart it with this program",
+                "another command is using {}, and makes no backups. Try again once it has finished",
                 dir.root().display()
             )),
             Err(error) if error.cause() == Cause::NotReady => SetupError::of_backup(error),

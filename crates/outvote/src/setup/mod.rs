@@ -33,6 +33,7 @@ mod error;
 mod files;
 mod identity;
 mod joining;
+mod listening;
 mod new_cluster;
 mod new_replica;
 mod restoration;

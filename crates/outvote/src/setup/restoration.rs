@@ -1,7 +1,8 @@
 //! Finds the facts for `outvote_directory::restore`, and performs the steps of its plan that need
 //! no other replica.
 
-use super::restore_source::{OpenedBackup, RestoreSource, consensus_keys};
+use super::listening::follow_port;
+use super::restore_source::{OpenedBackup, RestoreSource, consensus_keys, has_only_unused_keys};
 use super::{Restore, SetupError, files};
 use outvote_directory::ReplicaFile;
 use outvote_directory::restore::{Facts, Step, Target};
@@ -81,7 +82,7 @@ impl Restoration {
             let is_foreign = if has_files {
                 !backup.is_copied_to(home)?
             } else {
-                is_finished && files::exists(&home.link_key())?
+                is_finished && files::exists(&home.link_key())? && !has_only_unused_keys(home)
             };
             if is_foreign {
                 return Ok(Target::OtherReplica);
@@ -142,6 +143,7 @@ impl Restoration {
             }
             Step::NoteAddress => {
                 let (saved, http, name) = dir.saved_address().unwrap_or_default();
+                address.as_deref().map_or(Ok(()), |new| follow_port(dir, &saved, new))?;
                 Ok(dir.note_address(address.as_deref().unwrap_or(&saved), &http, &name)?)
             }
             Step::InstallCommittee | Step::Rejoin | Step::FoundSuccessor | Step::ResumeSuccessor => Ok(()),

@@ -50,7 +50,8 @@ impl Restore {
         Self { backup: Some(backup.into()), ..self }
     }
 
-    /// Sets the replica's TCP address, as `HOST:PORT`, if that has changed.
+    /// Sets the replica's TCP address, as `HOST:PORT`, if that has changed. If the port has changed
+    /// too, the replica listens on the new one.
     pub fn address(self, address: impl Into<String>) -> Self {
         Self { address: Some(address.into()), ..self }
     }
@@ -134,9 +135,7 @@ fn plan(restoration: &mut Restoration, dir: &NodeDir) -> Result<Vec<Step>, Setup
 fn check_unused(dir: &NodeDir, key: PublicKey) -> Result<(), SetupError> {
     let lineage = dir.lineage()?;
     let own = dir.keys().ok().map(|keys| keys.link.public_key());
-    if lineage.present().keys().chain(own).any(|known| known == key)
-        || lineage.base().former_keys.contains(&key)
-    {
+    if lineage.present().has_key(&key) || own == Some(key) || lineage.base().former_keys.contains(&key) {
         let message = "the cluster has had this link key before, so nothing was changed. Pass a new key";
         return Err(SetupError::Refused(message.into()));
     }

@@ -1,11 +1,13 @@
 //! Checks a backup, or a plain copy of `config` and `keys`, and turns it into a replica directory.
 
+use super::listening::follow_port;
 use super::{SetupError, files};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_directory::ReplicaFile;
 use outvote_directory::restore::{Contents, Source};
 use outvote_node::backup::{self, Backup, Staging, copy_entry};
-use outvote_node::new_directory::NewDirectory;
+use outvote_node::joining::Confirmation;
+use outvote_node::new_directory::{self, NewDirectory};
 use outvote_node::{NodeDir, NodeError, Settings, load_committee, renewal};
 use outvote_session::CommitteeFile;
 use outvote_session::committee_file::machine_names;
@@ -112,7 +114,7 @@ impl RestoreSource {
         let is_copied = if self.has_lost_keys {
             // Each attempt generates other keys.
             let committee = &self.file.committee;
-            home.lineage()?.present() == committee && !committee.keys().any(|key| keys.contains(&key))
+            home.lineage()?.present() == committee && !keys.iter().any(|key| committee.has_key(key))
         } else {
             keys.contains(&self.key)
         };
@@ -121,6 +123,9 @@ impl RestoreSource {
 
     /// Fills an empty directory. If this is interrupted, the next attempt starts again.
     pub(super) fn copy_to(&self, home: &NodeDir) -> Result<(), SetupError> {
+        if has_only_unused_keys(home) {
+            new_directory::abandon(home.root())?;
+        }
         let mut directory = NewDirectory::begin(home.root(), is_restored_entry)?;
         copy_settings(&self.home, home)?;
         // The state comes from the other replicas, but the blobs need not cross the network again.
@@ -137,6 +142,7 @@ impl RestoreSource {
         link_key: Option<KeyPair>,
     ) -> Result<(), SetupError> {
         let (address, http, name) = self.address()?;
+        moved.map_or(Ok(()), |new| follow_port(&self.home, &address, new))?;
         let address = moved.map_or(address, String::from);
         if address.is_empty() {
             let remedy = "Pass it with --address HOST:PORT, or with `Restore::address` in a program";
@@ -170,6 +176,21 @@ pub(super) fn consensus_keys(home: &NodeDir) -> Result<Vec<PublicKey>, NodeError
     let is_needed = previous.is_empty() || files::exists(&path)?;
     let own = is_needed.then(|| KeyFile::load(&path, KeyRole::Consensus)).transpose()?;
     Ok(own.iter().chain(&previous).map(KeyPair::public_key).collect())
+}
+
+/// H29: returns true if `gather` has created this directory, but its owner has never agreed to join
+/// a cluster. No cluster can count on its keys, so a restore replaces them.
+#[must_use]
+pub fn has_only_unused_keys(home: &NodeDir) -> bool {
+    use ReplicaFile as File;
+    let root = home.root();
+    let signs_of_use = [File::InstalledCommittee, File::CurrentCommittee, File::State, File::ClientFolder];
+    // Deleting a link to another disk would move the replica to this one.
+    let folders = [File::ConfigFolder, File::KeysFolder, File::DataFolder];
+    Confirmation::load(root) == Confirmation::Pending
+        && !signs_of_use.iter().any(|file| root.join(file).symlink_metadata().is_ok())
+        && !folders.iter().any(|folder| root.join(folder).is_symlink())
+        && new_directory::unexpected_entry(root, is_restored_entry).is_ok_and(|entry| entry.is_none())
 }
 
 /// Returns true if a restore creates an entry with this name in the replica directory.

@@ -2,5 +2,6 @@
 //! module is internal.
 
 pub use super::backup::{back_up_with, backup_options};
+pub use super::listening::set_listen_addresses;
 pub use super::restoration::Restoration;
-pub use super::restore_source::{OpenedBackup, RestoreSource, is_restored_entry};
+pub use super::restore_source::{OpenedBackup, RestoreSource, has_only_unused_keys, is_restored_entry};

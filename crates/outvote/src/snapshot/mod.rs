@@ -89,6 +89,8 @@ impl Snapshot {
         let open = |home: &Path| StoppedReplica::open(&NodeDir::new(home), Box::new(make()));
         let homes: Vec<PathBuf> = homes.into_iter().map(|home| home.as_ref().into()).collect();
         let replicas = homes.iter().map(|home| open(home)).collect::<Result<Vec<_>, _>>()?;
+        // No replica may start before it has its marker.
+        let _locks: Vec<_> = replicas.iter().map(StoppedReplica::directory_lock).collect();
         let (snapshot, _) = writer.run(replicas, |_| ())?;
         for path in homes.iter().map(|home| home.join(ReplicaFile::SavedInSnapshot)) {
             atomic_file::replace(&path, SNAPSHOT_MARKER_TEXT, 0o644)

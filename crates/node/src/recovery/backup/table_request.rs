@@ -78,8 +78,8 @@ pub fn request_entries(
         std::thread::sleep(POLL_INTERVAL);
     }
     Err(failed(
-        "the replica did not respond within a minute. It may be writing a backup, have a full disk, or run \
-         an older version. Try again later, or stop the replica first",
+        "the replica did not respond within a minute. It may be writing a backup, or have a full disk. \
+         Try again later, or stop the replica first",
     ))
 }
 

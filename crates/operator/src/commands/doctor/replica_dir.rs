@@ -122,7 +122,7 @@ fn latest_lineage(home: &NodeDir, survey: Option<&Survey>) -> Result<CommitteeCh
 fn has_left(home: &NodeDir, user: u32, survey: Option<&Survey>) -> bool {
     let link = KeyFile::load_as(&home.link_key(), KeyRole::Link, user).map(|pair| pair.public_key());
     let (Ok(link), Ok(lineage)) = (link, latest_lineage(home, survey)) else { return false };
-    lineage.base().former_keys.contains(&link) && lineage.present().keys().all(|key| key != link)
+    lineage.base().former_keys.contains(&link) && !lineage.present().has_key(&link)
 }
 
 /// Returns the ID of the user who owns this replica directory, or `None` on Windows.

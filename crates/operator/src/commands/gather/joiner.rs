@@ -67,7 +67,7 @@ pub(super) fn check_committee(
     outvote_session::check_parameters(&committee.parameters)
         .map_err(|error| Failure::rejected(format!("this machine did not join: {error}")))?;
     let is_listed_unasked = |dir: &ReplicaDir| {
-        committee.keys().any(|key| key == dir.own.consensus_key || key == dir.own.link_key)
+        dir.own.keys().iter().any(|key| committee.has_key(key))
             && !Confirmation::load(dir.home.root()).covers(committee.mode, &committee.members)
     };
     let reason = if committee.cluster_id() != token.cluster {

@@ -1,18 +1,17 @@
 //! The replica directory of `outvote gather`, which records how far the command has come.
 
 use super::{Gather, embedded, relays};
-use crate::cluster_dir::{
-    ListenAddresses, configured_addresses, connect_address, public_keys, with_addresses,
-};
+use crate::cluster_dir::{ListenAddresses, configured_addresses, connect_address, public_keys};
 use crate::commands::init::machine_name;
 use crate::common::address::{PublicAddress, public_web_address};
 use crate::common::connection::runtime;
 use crate::common::failure::Failure;
-use crate::common::files::{self, CONFIG_BYTES_MAX};
+use crate::common::files;
 use crate::common::output::note;
 use crate::hooks::Hooks;
 use outvote::committee::Member;
 use outvote::membership::{Learner, Operator};
+use outvote::setup::steps::set_listen_addresses;
 use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity};
 use outvote::{CommitteeFile, NodeDir, NodeHandle};
 use outvote_client_dir::ClientDir;
@@ -118,8 +117,7 @@ impl ReplicaDir {
             embedded::set_addresses(self, address.as_str(), &after.http.to_string(), &name)?;
         }
         if after != before {
-            let text = files::read(&self.home.config(), CONFIG_BYTES_MAX)?;
-            files::replace_public(&self.home.config(), with_addresses(&text, after).as_bytes())?;
+            set_listen_addresses(&self.home, after.peer, after.http)?;
         }
         if moved.is_some() || options.name.is_some() || after != before {
             let address = moved.map_or(&*address, PublicAddress::as_str);

@@ -13,6 +13,7 @@ use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_directory::ReplicaFile;
 use outvote_node::Settings;
 use outvote_node::backup::{Backup, Staging};
+use outvote_types::PublicKey;
 use std::net::SocketAddr;
 use std::path::Path;
 
@@ -48,9 +49,9 @@ pub(in crate::commands) fn open(
 fn own_address(backup: &Backup) -> Result<(String, String, String), Failure> {
     let dir = ClientDir::new(backup.home().root());
     let file = dir.committee()?;
-    let id = file.committee.keys().position(|key| key.to_hex() == backup.summary().key);
+    let id = PublicKey::from_hex(&backup.summary().key).and_then(|key| file.committee.owner_of(&key));
     let Some(id) = id else { return Ok(backup.home().saved_address().unwrap_or_default()) };
-    let own = |all: &[String]| all.get(id).cloned().unwrap_or_default();
+    let own = |all: &[String]| all.get(id.index()).cloned().unwrap_or_default();
     Ok((own(&file.addresses), own(&file.http), own(&dir.machine_names())))
 }
 

@@ -88,6 +88,7 @@ impl Save {
         let (homes, _locks) = self.homes()?;
         if let ([home], [_, ..]) = (&homes[..], &consents[..]) {
             let replica = open_replica(hooks, home, None)?;
+            let _lock = replica.directory_lock();
             let (snapshot, faults) = with_spinner("saving the state", |on_progress| {
                 saving.run_with(replica, &consents, on_progress)
             })
@@ -105,6 +106,8 @@ impl Save {
             application = replica.application()?;
             replicas.push(replica);
         }
+        // No replica may start before it has its marker.
+        let _replica_locks: Vec<_> = replicas.iter().map(StoppedReplica::directory_lock).collect();
         let (snapshot, mismatched) =
             with_spinner("saving the state", |on_progress| saving.run(replicas, on_progress))
                 .map_err(suggest_skipping)?;

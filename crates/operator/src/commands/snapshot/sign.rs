@@ -34,7 +34,10 @@ pub struct Sign {
 impl Sign {
     pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let home = self.home_dir.path();
-        let consent = Consent::give(open_replica(hooks, home, None)?, self.request)?;
+        let replica = open_replica(hooks, home, None)?;
+        // The replica must not start before it has its marker.
+        let _lock = replica.directory_lock();
+        let consent = Consent::give(replica, self.request)?;
         // Mark the directory before printing the signatures, because from then on the data may
         // continue in another cluster.
         SnapshotMarker::Signed.mark(home)?;

@@ -162,8 +162,9 @@ impl WaitingRoom {
         let others = self.entries.iter().map(|entry| &entry.signed.applicant);
         let others = others.filter(|other| other.member.consensus_key != member.consensus_key);
         let is_usable = |key: PublicKey| {
-            let mut taken = present.keys().chain(others.clone().flat_map(|other| other.member.keys()));
+            let mut taken = others.clone().flat_map(|other| other.member.keys());
             membership.verifier.is_member_key(&key)
+                && !present.has_key(&key)
                 && !former_keys.contains(&key)
                 && taken.all(|own| own != key)
         };

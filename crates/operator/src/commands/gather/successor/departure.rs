@@ -124,7 +124,7 @@ impl<'a> Inspection<'a> {
         let old = self.old_home();
         let votes = self.is_survivor() && {
             let own = old.keys()?.consensus.public_key();
-            old.lineage()?.present().keys().any(|key| key == own)
+            old.lineage()?.present().has_key(&own)
         };
         let roll_call = self.roll_call.insert(RollCall::take(&old, votes, &self.options.https)?);
         self.facts.has_quorum = Some(roll_call.has_quorum());

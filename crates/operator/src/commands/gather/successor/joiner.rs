@@ -264,7 +264,7 @@ impl Joiner<'_> {
 }
 
 fn has_had_key(lineage: &CommitteeChain, own: PublicKey) -> bool {
-    lineage.committees().iter().any(|(_, committee)| committee.keys().any(|key| key == own))
+    lineage.committees().iter().any(|(_, committee)| committee.has_key(&own))
 }
 
 /// Blocks contain private rooms, so they go only to a machine that was entitled to them.
