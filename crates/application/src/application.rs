@@ -181,6 +181,12 @@ pub trait Application: Send + 'static {
         true
     }
 
+    /// Like [`is_private`](Self::is_private), for a demo cluster or a test cluster.
+    #[doc(hidden)]
+    fn is_private_in_demo(&self) -> bool {
+        self.is_private()
+    }
+
     /// Returns a name of your choice, such as `"counter"`, which is recorded in each replica's
     /// directory. That directory then refuses to run any other application, which would
     /// misinterpret the state. The name must stay the same in all versions of your program.

@@ -178,6 +178,14 @@ impl Driver {
             {
                 vec![*session]
             }
+            // R16: a replica's own client gets every receipt and nonce from the other members.
+            ToReplica::ReceiptAt { .. } | ToReplica::Inspect { .. } => {
+                let members = self.pool.keyring().committee().members.iter();
+                members
+                    .map(|member| member.consensus_key)
+                    .filter(|key| self.signers.contains_key(key))
+                    .collect()
+            }
             _ => return true,
         };
         let keyring = self.pool.keyring();

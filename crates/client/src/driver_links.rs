@@ -110,9 +110,10 @@ impl Driver {
             let reason = "the name is longer than 64 bytes".into();
             return respond(responder, Err(ClientError::Refused { replica, reason }));
         };
+        let is_introduced = self.introduce_for(replica, &message);
         let slot = self.links.get(replica.index());
         match slot.and_then(|slot| slot.queue.as_ref()) {
-            Some(queue) if queue.push(encode(&message).into()) => {
+            Some(queue) if is_introduced && queue.push(encode(&message).into()) => {
                 self.reports.insert(id, (replica, responder));
             }
             _ => {

@@ -5,9 +5,9 @@ use crate::error::{disk_full, from_client};
 use axum::http::StatusCode;
 use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, SessionKey, SubmitResult};
 use outvote_crypto::{Check, Sign, Verifier, Verify};
-use outvote_node::{ApiError, NodeHandle, Report};
+use outvote_node::{ApiError, NodeDir, NodeHandle, Report};
 use outvote_types::disk_budget::has_query;
-use outvote_types::{Domain, PublicKey, Request, SequenceOffset, Signature};
+use outvote_types::{Domain, Nonce, PublicKey, Request, SequenceOffset, Signature};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -47,6 +47,8 @@ pub struct Gateway {
     /// The client for data that is broadcast to all listeners. It is separate so that individual
     /// queries do not delay it.
     broadcast_client: Arc<Inner>,
+    /// The client that proves this replica's key. It sends no query or request of a browser.
+    member: Arc<Inner>,
     /// If set, this replaces the default timeouts for responses of other replicas.
     timeout: Option<Duration>,
 }
@@ -55,6 +57,7 @@ struct Inner {
     handle: NodeHandle,
     tunables: ClientConfig,
     timeout: Option<Duration>,
+    proves_member_key: bool,
     client: tokio::sync::Mutex<Option<Connected>>,
     /// The number of pending requests per session. A session is closed when its last request
     /// finishes.
@@ -91,6 +94,10 @@ impl Gateway {
         // Use short timeouts, because after this long the web app tries another replica anyway.
         let short_timeouts =
             || with(ClientConfig { deadline_ms: 2_000, query_patience_ms: 200, ..ClientConfig::default() });
+        let member = Arc::new(Inner {
+            proves_member_key: handle.is_private(),
+            ..Inner::new(handle.clone(), ClientConfig::default(), timeout)
+        });
         let (handle, verifier) = (handle.clone(), Arc::default());
         Self {
             handle,
@@ -100,6 +107,7 @@ impl Gateway {
             asking: inner(),
             reading: short_timeouts(),
             broadcast_client: short_timeouts(),
+            member,
             timeout,
         }
     }
@@ -149,6 +157,12 @@ impl Gateway {
     /// listeners.
     pub async fn broadcast_client(&self) -> Result<Client, ApiError> {
         self.broadcast_client.client(false).await
+    }
+
+    /// R16: returns the client to which the replicas of a private application show every receipt
+    /// and nonce. The route that uses it must decide who may see them.
+    pub async fn member_client(&self) -> Result<Client, ApiError> {
+        self.member.client(false).await
     }
 
     /// Submits a browser's request and waits for its outcome. The signatures are verified first, so
@@ -246,6 +260,7 @@ impl Inner {
             handle,
             tunables,
             timeout,
+            proves_member_key: false,
             client: tokio::sync::Mutex::new(None),
             waiting: Mutex::new(BTreeMap::new()),
         }
@@ -265,7 +280,15 @@ impl Inner {
                 Some(timeout) => builder.connect_timeout(timeout).report_timeout(timeout),
                 None => builder.connect_timeout(CONNECT_TIMEOUT),
             };
-            let client = builder.connect().await.map_err(|error| from_client(&error))?;
+            let mut client = builder.connect().await.map_err(|error| from_client(&error))?;
+            // A replica that has left the committee has deleted its key.
+            if self.proves_member_key
+                && let Ok(keys) = NodeDir::new(self.handle.home()).keys()
+            {
+                // The session sends no request, so its nonce is irrelevant.
+                let opening = client.open(Arc::new(keys.consensus), Some(Nonce(1))).await;
+                client = opening.map_err(|error| from_client(&error))?;
+            }
             *slot = Some(Connected { client, sessions: 0 });
         }
         let Some(connected) = slot.as_mut() else {

@@ -95,6 +95,7 @@ pub struct ClusterBuilder {
     parameters: Parameters,
     absent: Vec<ReplicaId>,
     initial_rules: Option<u16>,
+    is_demo: bool,
     routes: MakeRoutes,
     configure: Configure,
 }
@@ -169,6 +170,14 @@ impl ClusterBuilder {
         self
     }
 
+    /// Creates an ordinary committee, whose replicas cannot be made to lie.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn outside_demo(mut self) -> Self {
+        self.is_demo = false;
+        self
+    }
+
     /// Starts the replicas on free ports of the loopback interface. `make` creates the application.
     /// It is called once for each replica, in order, and again whenever a replica restarts. The
     /// cluster starts with the [newest rules version](Application::newest_rules) that all replicas
@@ -202,7 +211,7 @@ impl ClusterBuilder {
         let salt = present.first().map_or(salt, |(_, first)| InitialState::of(&**first).mark_salt(salt));
         let http_addresses: Vec<String> =
             replicas.iter().map(|replica| replica.ports.http.to_string()).collect();
-        let committee = CommitteeFile::create_in(self.mode, members, salt, true, self.parameters)
+        let committee = CommitteeFile::create_in(self.mode, members, salt, self.is_demo, self.parameters)
             .map_err(|error| ClusterError::Committee(error.to_string()))?
             .with_http(http_addresses);
         for (index, replica) in replicas.iter_mut().enumerate() {
@@ -245,7 +254,16 @@ impl Cluster {
         let configure: Configure = Mutex::new(Box::new(|_| ()));
         let (mode, parameters) = (Mode::default(), Parameters::default());
         let routes = Arc::new(|_: &NodeHandle| AppRoutes::default());
-        ClusterBuilder { mode, count, parameters, absent: Vec::new(), initial_rules: None, routes, configure }
+        ClusterBuilder {
+            mode,
+            count,
+            parameters,
+            absent: Vec::new(),
+            initial_rules: None,
+            is_demo: true,
+            routes,
+            configure,
+        }
     }
 
     async fn run(&mut self, index: usize, mut application: Box<dyn Application>) -> Result<(), ClusterError> {

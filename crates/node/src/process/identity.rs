@@ -2,6 +2,7 @@
 
 use crate::process::LieCounts;
 use outvote_crypto::{CommitteeChain, Scheme};
+use outvote_ledger::Application;
 use outvote_replica::ReplySigner;
 use outvote_session::CommitteeFile;
 use outvote_types::handover::origin_of;
@@ -30,6 +31,15 @@ impl Identity {
     /// Returns the point from which the application's block numbers continue.
     pub(crate) fn origin(&self) -> SequenceOffset {
         origin_of(&self.handovers)
+    }
+
+    /// R16: returns true if the application is private in this cluster.
+    pub(crate) fn is_private(&self, application: &dyn Application) -> bool {
+        if self.committee.committee.demo {
+            application.is_private_in_demo()
+        } else {
+            application.is_private()
+        }
     }
 
     /// Returns the signer for this replica's replies to clients.

@@ -165,7 +165,7 @@ impl<'a> Opening<'a> {
                 Intent::Rebuild => Ok(monitor.for_dry_run()),
             }
         };
-        let monitor = Arc::new(open_monitor(application.is_private())?);
+        let monitor = Arc::new(open_monitor(identity.is_private(&*application))?);
         let store = found.inspect_database(intent, true)?;
         if monitor.has_outcomes() {
             found.inspect_replay(&log, &mut application, &Arc::new(open_monitor(true)?.for_dry_run()))?;

@@ -123,8 +123,6 @@ pub(super) async fn attest(
     let attester = state.attester.get()?;
     let facts = match subject {
         Subject::Profile => attester.profile(state),
-        // R16: a nonce shows when its session sends requests.
-        Subject::NextNonce(_) if state.proven_keys.is_private => return None,
         Subject::NextNonce(session) => {
             // B1: the budget is held until the query is answered, even if the caller hangs up.
             let budget = state.query_budget.take_session()?;
@@ -143,8 +141,8 @@ pub(super) async fn attest(
 
 impl NodeHandle {
     /// Signs what this node knows about the subject. Newcomers and former members sign, too.
-    /// Returns `None` if the node is stopping or overloaded, and for a nonce of a private
-    /// application.
+    /// Returns `None` if the node is stopping or overloaded. A nonce shows when its session sends
+    /// requests, so the routes of a private application must not pass it on to strangers.
     pub async fn attest(&self, subject: Subject) -> Option<Attestation> {
         attest(&self.state, &self.execution, subject).await
     }

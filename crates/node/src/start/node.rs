@@ -233,7 +233,7 @@ impl Node {
         let Sockets { links, page, http } = Sockets::open(listeners, needs_ports, &settings).await?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
-        let is_private = application.is_private();
+        let is_private = identity.is_private(&*application);
         let (Disk { logs, log, mut ledger, upgrade, monitor }, released) =
             Disk::open_to_run(&home, &settings, &identity, &keys, application, &watch, check_marker)?;
         ledger.save_eagerly(self.saves_eagerly);

@@ -41,8 +41,7 @@ impl Lookups {
     ) -> Result<(), NodeError> {
         let state = &self.state;
         // R16: a result root would confirm a stranger's guess at a private result.
-        let members = &state.identity().committee.committee.members;
-        let is_member = members.iter().any(|member| state.proven_keys.has(id, &member.consensus_key));
+        let is_member = state.proven_keys.is_member(id, &state.identity().committee.committee);
         let report = match topic {
             // C4: a replica confirms only what it would also tell a client.
             _ if !is_member || !state.policy.may_reply() => ConfirmationReport::default(),

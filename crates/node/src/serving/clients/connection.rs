@@ -352,8 +352,12 @@ fn send_attestation(
 ) {
     let (state, ports) = (Arc::clone(&context.state), &context.ports);
     let (execution, dispatcher) = (ports.execution.clone(), ports.dispatcher.clone());
+    // R16: a nonce shows when its session sends requests.
+    let is_withheld = matches!(subject, Subject::NextNonce(_))
+        && state.proven_keys.is_private
+        && !state.proven_keys.is_member(id, &state.identity().committee.committee);
     tokio::spawn(async move {
-        let attestation = attest(&state, &execution, subject).await;
+        let attestation = if is_withheld { None } else { attest(&state, &execution, subject).await };
         let json = serde_json::to_vec(&attestation).ok().and_then(Blob::new).unwrap_or_default();
         let _ = dispatcher
             .send(DispatcherJob::Send { id, message: Box::new(ToClient::Report { id: query, json }) });

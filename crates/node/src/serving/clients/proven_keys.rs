@@ -2,7 +2,7 @@
 
 use super::ConnectionId;
 use crate::process::locked;
-use outvote_types::{Nonce, PublicKey};
+use outvote_types::{Committee, Nonce, PublicKey};
 use outvote_util::bounds::RecentMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -64,6 +64,12 @@ impl ProvenKeys {
 
     pub(super) fn has(&self, id: ConnectionId, key: &PublicKey) -> bool {
         locked(&self.table).has(id, key)
+    }
+
+    /// R16, R18: returns true if the connection has proven the consensus key of a member.
+    pub(super) fn is_member(&self, id: ConnectionId, committee: &Committee) -> bool {
+        let table = locked(&self.table);
+        committee.members.iter().any(|member| table.has(id, &member.consensus_key))
     }
 
     /// Records that the connection has presented a request whose signatures are valid.

@@ -40,7 +40,10 @@ impl Lookups {
         }
         let Some((executed, position)) = self.locate(place)? else { return Ok(None) };
         let Some(result) = executed.results.get(position) else { return Ok(None) };
-        if !keys.may_see(requester, &result.session, result.nonce) {
+        // R16: another member stores the same blocks, and its routes decide who gets the receipt.
+        let is_member =
+            keys.is_private && keys.is_member(requester, &self.state.identity().committee.committee);
+        if !is_member && !keys.may_see(requester, &result.session, result.nonce) {
             return Ok(None);
         }
         let Some(ordered) = self.archive.block(result.ordered_at)? else { return Ok(None) };
@@ -58,9 +61,10 @@ impl Lookups {
             Some(proof)
         };
         let Some(result_path) = executed.tree().path(position) else { return Ok(None) };
-        // Anyone can get the proof for a concealed operation, but only the session's owner gets its
-        // bytes.
+        // The proof for a concealed operation does not include its bytes, unless the requester has
+        // them anyway.
         let is_shown = !result.is_concealed()
+            || is_member
             || keys.has(requester, &result.session)
             || self.state.admission.owner_of(&result.session) == Some(requester);
         let payload = if is_shown { operation.payload.clone() } else { Blob::default() };
