@@ -213,5 +213,23 @@ async fn dev_serves_the_page_restarts_replicas_and_keeps_its_data() {
     let dev = start_dev(directory, port);
     assert!(get_from(local, port, "/api/v1/cluster").contains(&cluster));
     dev.finish(0);
+
+    // A deployed page keeps its modules, and `dev` serves its own in their place.
+    start(&format!("testnet -o net --starting-port {port}")).finish(0);
+    start("generate typescript -o web/types.js --committee net/committee.toml").finish(0);
+    let types = || std::fs::read_to_string(directory.join("web/types.js")).unwrap();
+    let deployed = types();
+    let modules = Path::new("dev-cluster").join("modules");
+    let module = |name| modules.join(name).display().to_string();
+    let dev = start("dev --with-parent");
+    dev.expect_lines(&format!(
+        "Wrote {} and {}.\nWrote {}.\nReplica 0 serves http://127.0.0.1:{port}",
+        module("types.js"),
+        module("types.d.ts"),
+        module("outvote-client.js")
+    ));
+    assert!(get_from(local, port, "/types.js").contains(&cluster));
+    assert!(types() == deployed && !deployed.contains(&cluster));
+    dev.finish(0);
     assert!(dump() == messages, "the restart changed the entries");
 }

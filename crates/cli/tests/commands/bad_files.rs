@@ -149,7 +149,7 @@ fn a_public_identity_file_is_accepted_whole_or_reported_as_invalid() {
     assert_says(&create("\u{1b}[2J"), 2, &["neither a file nor a public identity"]);
     assert!(!create("\u{1b}[2J").err.contains('\u{1b}'), "no terminal obeys it");
     assert!(!stage.path("committee.toml").exists(), "nothing was made of any of these");
-    fs::write(stage.path("part"), format!(" {line}\n")).unwrap();
+    fs::write(stage.path("part"), format!(" {line}@rules=1\n")).unwrap();
     // Somebody else's link, where the file is drafted.
     fs::write(stage.path("precious"), "mine").unwrap();
     symlink("precious", stage.path("committee.toml.outvote-new"));

@@ -223,6 +223,7 @@ fn doctor_reports_problems_as_text_and_as_json() {
     let cures = findings.iter().filter(|finding| finding["ok"] == false);
     assert!(cures.clone().all(|finding| !finding["cure"].as_str().unwrap().is_empty()));
     assert!(stage.run(&["doctor", "--home", "net"]).out.contains("what to do"));
+    assert!(stage.run(&["doctor", "--home", "empty-disk"]).out.contains("`outvote restore BACKUP`"));
     for command in ["doctor", "status"] {
         let said = stage.run(&[command, "--home", "net/replica-1"]).out;
         assert!(said.contains("`outvote start --home net/replica-1`"), "{said}");

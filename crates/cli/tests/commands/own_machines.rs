@@ -180,16 +180,12 @@ fn a_committee_starts_with_the_newest_rules_that_every_identity_file_supports() 
     assert_eq!((rules, ended.err.as_str()), (Some(NEWEST_RULES), ""));
     assert_eq!(create("chosen.toml", &parts, &["--rules", "3"]).0, Some(3));
     let line = parts[2].rsplit_once("@rules=").unwrap().0.to_string();
-    // An older `init` names none, and its program must be able to read the file.
-    for (file, part, begun) in
-        [("known.toml", format!("{line}@cy@rules=2"), Some(2)), ("older.toml", line.clone(), None)]
-    {
-        parts[2] = part;
-        let (rules, ended) = create(file, &parts, &[]);
-        assert!(ended.code == 0 && rules == begun && ended.err.contains("replica 2 ("), "{ended:?}");
-    }
-    let (_, ended) = create("too-new.toml", &parts, &["--rules", "2"]);
-    assert!(ended.code == 2 && ended.err.contains("at most 1"), "{ended:?}");
+    parts[2] = format!("{line}@cy@rules=2");
+    assert_eq!(create("known.toml", &parts, &[]).0, Some(2));
+    let (_, ended) = create("too-new.toml", &parts, &["--rules", "3"]);
+    assert!(ended.code == 2 && ended.err.contains("at most 2"), "{ended:?}");
+    parts[2].clone_from(&line);
+    assert!(create("cut.toml", &parts, &[]).1.err.contains("its end is missing"));
     for bad in ["", "0", "four", "70000"] {
         parts[2] = format!("{line}@rules={bad}");
         assert_eq!(create("bad.toml", &parts, &[]).1.code, 2, "{bad}");

@@ -8,7 +8,7 @@ use outvote_testkit::{
 use serde_json::json;
 use std::fs;
 
-fn copy_keys_and_settings(stage: &Stage, from: &str, to: &str) {
+pub(crate) fn copy_keys_and_settings(stage: &Stage, from: &str, to: &str) {
     fs::create_dir(stage.path(to)).unwrap();
     for part in ["config", "keys"] {
         copy_all(&stage.path(from).join(part), &stage.path(to).join(part));

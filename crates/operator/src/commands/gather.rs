@@ -102,9 +102,10 @@ impl Gather {
         if !matches!(role, Role::Member) && laptop::is_laptop() {
             note(laptop::WARNING);
         }
-        SnapshotMarker::confirm(&self.home, false)?;
+        let despite_snapshot = SnapshotMarker::confirm(&self.home, false)?;
         let mut wants_service = false;
-        start::run_replica(&self.home, hooks, &self.https, LogDetail::ProblemsOnly, async |replica| {
+        let detail = LogDetail::ProblemsOnly;
+        start::run_replica(&self.home, hooks, &self.https, detail, despite_snapshot, async |replica| {
             context.with_own_replica(&role, replica).await?;
             wants_service = finish::offer_service(&context).await;
             if !wants_service {

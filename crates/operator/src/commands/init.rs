@@ -77,9 +77,8 @@ pub(crate) struct IdentityFields {
     pub(crate) address: String,
     /// The address of the HTTP server, which may be a loopback address.
     pub(crate) http: String,
-    /// The newest rules version that the replica's program supports. Older programs omit this
-    /// field and always start with version 1.
-    pub(crate) rules: Option<NonZeroU16>,
+    /// The newest rules version that the replica's program supports.
+    pub(crate) rules: NonZeroU16,
 }
 
 impl Init {
@@ -111,7 +110,7 @@ impl Init {
             link_key: member.link_key.to_hex(),
             address,
             http: http.to_string(),
-            rules: NonZeroU16::new(rules),
+            rules: NonZeroU16::new(rules).unwrap_or(NonZeroU16::MIN),
         };
         // `committee create` accepts both forms.
         output.print(&public, |_| identity.to_string())?;
@@ -192,12 +191,7 @@ fn refused(error: SetupError) -> Failure {
 }
 
 impl IdentityFields {
-    /// Returns the newest rules version with which this replica can start a cluster.
-    pub(crate) fn newest_rules(&self) -> u16 {
-        self.rules.map_or(1, NonZeroU16::get)
-    }
-
-    /// Reads the one-line form `KEY@KEY@ADDRESS@HTTP[@NAME][@rules=N]` or the JSON form, from the
+    /// Reads the one-line form `KEY@KEY@ADDRESS@HTTP[@NAME]@rules=N` or the JSON form, from the
     /// argument itself or from the file that it names. Both may have been pasted from a message.
     pub(crate) fn read(text: &str) -> Result<Self, Failure> {
         let path = Path::new(text);
@@ -221,12 +215,8 @@ impl IdentityFields {
         if content.starts_with('{') {
             return serde_json::from_str(&content).map_err(|error| bad(&format!(" ({error})")));
         }
-        let (line, rules) = match content.rsplit_once(RULES_FIELD) {
-            Some((line, rules)) => {
-                (line, Some(rules.parse().map_err(|_| bad(" (`rules` is not a number)"))?))
-            }
-            None => (content.as_str(), None),
-        };
+        let (line, rules) = content.rsplit_once(RULES_FIELD).ok_or_else(|| bad(" (its end is missing)"))?;
+        let rules = rules.parse().map_err(|_| bad(" (`rules` is not a number)"))?;
         let parts: Vec<&str> = line.split('@').collect();
         match parts[..] {
             [consensus_key, link_key, address, http, ref name @ ..]

@@ -35,7 +35,7 @@ use std::time::SystemTime;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote restore ./backup --home ./ada")]
 pub struct Restore {
-    /// A directory from `outvote backup`, or with copies of the replica's `config` and `keys`.
+    /// The newest directory from `outvote backup`, or one with copies of the replica's `config` and `keys`.
     /// Leave it out if the replica directory still has those, or to continue an interrupted
     /// restore. A snapshot file is loaded into a replica of the cluster that was created from it.
     #[arg(value_name = "BACKUP")]
@@ -102,6 +102,9 @@ impl Restore {
         if plan.contains(&Step::Rejoin) {
             case.check_program(hooks)?;
         }
+        if plan.contains(&Step::FoundSuccessor) {
+            case.check_expected_codes()?;
+        }
         let Case { mut restoration, roll_call, .. } = case;
         SnapshotMarker::clear(home.root());
         let mut copied = None;
@@ -119,11 +122,13 @@ impl Restore {
                     return self.rejoin(&home, copied, hooks, output);
                 }
                 Step::FoundSuccessor => {
-                    return self.into_gather().found_successor(
-                        restoration.backup.and_then(|backup| backup.verified),
-                        hooks,
-                        output,
-                    );
+                    let verified = restoration.backup.and_then(|backup| backup.verified);
+                    if copied.is_none() {
+                        // The directory has its keys already, or comes from an older backup. No
+                        // peer is left to supply the files.
+                        verified.iter().try_for_each(|verified| backup::copy_files(verified, &home))?;
+                    }
+                    return self.into_gather().found_successor(verified, hooks, output);
                 }
                 Step::ResumeSuccessor => return self.into_gather().run(hooks, output),
             }
@@ -142,8 +147,8 @@ impl Restore {
         self.relays.save(home)?;
         self.https.save(home)?;
         let mut is_member = true;
-        run_replica(home.root(), hooks, &self.https, LogDetail::ProblemsOnly, async |replica| {
-            is_member = progress::follow(hooks, replica, output).await?;
+        run_replica(home.root(), hooks, &self.https, LogDetail::ProblemsOnly, false, async |replica| {
+            is_member = progress::follow(hooks, replica, self.backup.is_some(), output).await?;
             Ok(())
         })?;
         if is_member { Ok(()) } else { Err(refusal::clean_up(home, copied)) }

@@ -72,14 +72,17 @@ pub(super) struct StartedReplica {
 }
 
 /// Runs the replica in `home` until `task` finishes, the replica fails, or a signal stops it.
+/// `despite_snapshot` is the result of [`SnapshotMarker::confirm`].
 pub(super) fn run_replica(
     home: &Path,
     hooks: &dyn Hooks,
     https: &HttpsOptions,
     detail: LogDetail,
+    despite_snapshot: bool,
     task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let node = https.withdraw_address(hooks.open_node(NodeDir::new(home))?);
+    let node = if despite_snapshot { node.despite_snapshot() } else { node };
     let settings = node.config().clone();
     let mut log = settings.log.clone();
     if detail == LogDetail::ProblemsOnly && log.level == LogConfig::default().level {
@@ -126,8 +129,6 @@ async fn serve(
         Some(transport) if !node.has_custom_transport() => node.transport(transport).open_ports(),
         _ => node.open_ports(),
     };
-    // Every caller has passed `SnapshotMarker::confirm`.
-    let node = node.despite_snapshot();
     let mut running = https::attach(node, home, settings, &mut endpoint)?.start().await?;
     SnapshotMarker::clear(home.root());
     // Install the signal handlers before announcing the start, so that a signal sent in
@@ -151,10 +152,11 @@ async fn serve(
 
 impl Start {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        SnapshotMarker::confirm(self.home_dir.path(), self.force)?;
-        self.relays.save(&NodeDir::new(self.home_dir.path()))?;
-        self.https.save(&NodeDir::new(self.home_dir.path()))?;
-        run_replica(self.home_dir.path(), hooks, &self.https, LogDetail::Normal, async |replica| {
+        let home = self.home_dir.path();
+        let despite_snapshot = SnapshotMarker::confirm(home, self.force)?;
+        self.relays.save(&NodeDir::new(home))?;
+        self.https.save(&NodeDir::new(home))?;
+        run_replica(home, hooks, &self.https, LogDetail::Normal, despite_snapshot, async |replica| {
             let StartedReplica { handle, own, network, .. } = replica;
             // Begin here, because a membership change can take effect at any moment.
             let changes = report_membership_changes(hooks, handle, own);

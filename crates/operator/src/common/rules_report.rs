@@ -61,7 +61,7 @@ impl RulesReport {
                 format!("whose program supports only version {}", rules.newest)
             }
             Some(_) => "whose approval has not arrived yet".into(),
-            None => "which runs an older program".into(),
+            None => "whose program has no rules versions".into(),
         }
     }
 }

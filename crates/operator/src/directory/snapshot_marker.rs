@@ -30,7 +30,8 @@ impl SnapshotMarker {
     }
 
     /// Succeeds if the directory has no marker, or if the operator confirms or forces the start.
-    pub(crate) fn confirm(home: &Path, is_forced: bool) -> Result<(), Failure> {
+    /// Returns true in the second case.
+    pub(crate) fn confirm(home: &Path, is_forced: bool) -> Result<bool, Failure> {
         Self::confirm_with(home, is_forced, false)
     }
 
@@ -38,11 +39,11 @@ impl SnapshotMarker {
     /// and let scripts start such a cluster again, so it may have been in use ever since.
     pub(crate) fn confirm_local(home: &Path) -> Result<(), Failure> {
         let is_empty = std::fs::metadata(home.join(Self::Saved.file())).is_ok_and(|marker| marker.len() == 0);
-        Self::confirm_with(home, false, is_empty)
+        Self::confirm_with(home, false, is_empty).map(drop)
     }
 
-    fn confirm_with(home: &Path, is_forced: bool, starts_without_terminal: bool) -> Result<(), Failure> {
-        let Some(marker) = NodeDir::new(home).snapshot_marker() else { return Ok(()) };
+    fn confirm_with(home: &Path, is_forced: bool, starts_without_terminal: bool) -> Result<bool, Failure> {
+        let Some(marker) = NodeDir::new(home).snapshot_marker() else { return Ok(false) };
         note(
             "warning: this replica's state was saved in a snapshot. If a new cluster has started from \
              that snapshot, restarting this cluster creates a second, conflicting history",
@@ -60,7 +61,7 @@ impl SnapshotMarker {
                 home.join(marker).display()
             )));
         }
-        Ok(())
+        Ok(true)
     }
 
     /// Removes the markers. Call this only once the start cannot be refused any more.

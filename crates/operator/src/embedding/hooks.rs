@@ -59,6 +59,11 @@ pub trait Hooks: Send + Sync {
         Box::pin(std::future::ready(None))
     }
 
+    /// Says how the users of a replica that was restored from a backup get their accounts back.
+    fn restore_advice(&self, _home: &Path) -> Option<String> {
+        None
+    }
+
     /// Returns a warning about the consequences for users when a replica is removed.
     fn removal_warning(&self) -> Option<String> {
         None

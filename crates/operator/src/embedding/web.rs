@@ -1,8 +1,13 @@
 //! Serves browsers, from the replica's HTTP server or from the application's own.
 
 use crate::common::failure::Failure;
+use crate::common::files::cannot;
+use axum::body::Bytes;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::routing::get;
 use outvote::{AppRoutes, NodeHandle};
 use outvote_node::{PagePolicy, mountable_router};
+use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Returns the routes for the JavaScript client, to merge into your own axum 0.8 server, as in
@@ -23,10 +28,16 @@ pub fn web_api(handle: &NodeHandle, hosts: &[&str]) -> axum::Router {
     mountable_router(handle, outvote_gateway::routes(handle), &hosts)
 }
 
+/// The names of the modules that `dev` writes for a page.
+pub(crate) const TYPES_MODULE: &str = "types.js";
+pub(crate) const CLIENT_MODULE: &str = "outvote-client.js";
+
 #[derive(Default)]
 pub(crate) struct Web {
     pub(crate) has_api: bool,
     pub(crate) files: Option<PathBuf>,
+    /// The directory whose modules are served instead of those among the static files.
+    pub(crate) modules: Option<PathBuf>,
     pub(crate) policy: Option<String>,
     pub(crate) hosts: Vec<String>,
 }
@@ -36,11 +47,23 @@ impl Web {
     pub(crate) fn routes(&self) -> Result<impl FnOnce(&NodeHandle) -> AppRoutes + use<>, Failure> {
         let (has_api, files) = (self.has_api, self.files.as_deref().map(resolve).transpose()?);
         let policy = self.policy.as_deref().map(parse_policy).transpose()?.unwrap_or_default();
+        let modules = self.modules.as_deref().map(module_routes).transpose()?.unwrap_or_default();
         Ok(move |handle: &NodeHandle| {
             let api = if has_api { outvote_gateway::routes(handle) } else { AppRoutes::new() };
-            api.merge(files.map(|root| outvote_gateway::static_files(root, policy)).unwrap_or_default())
+            api.merge(modules)
+                .merge(files.map(|root| outvote_gateway::static_files(root, policy)).unwrap_or_default())
         })
     }
+}
+
+fn module_routes(directory: &Path) -> Result<AppRoutes, Failure> {
+    [TYPES_MODULE, CLIENT_MODULE].into_iter().try_fold(AppRoutes::new(), |routes, name| {
+        let path = directory.join(name);
+        let module = Bytes::from(fs::read(&path).map_err(|error| cannot("read", &path, &error))?);
+        let headers = [(CONTENT_TYPE, "text/javascript; charset=utf-8"), (CACHE_CONTROL, "no-cache")];
+        let serve = move || std::future::ready((headers, module));
+        Ok(routes.map(|router| router.route(&format!("/{name}"), get(serve))))
+    })
 }
 
 fn parse_policy(text: &str) -> Result<PagePolicy, Failure> {

@@ -1,13 +1,13 @@
 //! `dev`: prepares a local cluster and the page's modules, and runs the cluster.
 
 use super::dev_replicas;
-use super::generate::Generate;
+use super::generate::{Generate, is_deployed};
 use crate::cluster_dir::{ClusterDir, ClusterSettings, FIRST_PORT, check_ports};
 use crate::common::failure::Failure;
 use crate::common::files::{self, cannot, replace_public};
 use crate::common::output::Output;
 use crate::hooks::Hooks;
-use crate::web::Web;
+use crate::web::{CLIENT_MODULE, TYPES_MODULE, Web};
 use clap::Args;
 use outvote::NodeDir;
 use outvote_node::backup::existing_part;
@@ -34,7 +34,8 @@ pub(crate) struct Dev {
     #[arg(long)]
     port: Option<u16>,
     /// The directory for the JavaScript client and your types. Defaults to the directory of
-    /// the static files, if the program serves any.
+    /// the static files, if the program serves any. If the modules there are for a deployed
+    /// cluster, they stay, and the replicas serve their own from the cluster's directory.
     #[arg(long, value_name = "DIR")]
     modules: Option<PathBuf>,
     /// Represents times as `Date` in the types, as `generate typescript --dates` does.
@@ -48,14 +49,21 @@ pub(crate) struct Dev {
 }
 
 impl Dev {
-    /// Notes where the program's page is, and allows pages from other local servers.
+    /// Decides where the page's modules go, and allows pages from other local servers.
     pub(crate) fn configure(&mut self, web: &mut Web) {
         self.static_files.clone_from(&web.files);
+        let committee = ClusterDir::new(&self.home).committee_path();
+        if self.modules.is_none()
+            && web.files.as_ref().is_some_and(|files| is_deployed(&files.join(TYPES_MODULE), &committee))
+        {
+            self.modules = Some(self.home.join("modules"));
+            web.modules.clone_from(&self.modules);
+        }
         web.hosts.extend(["localhost", "127.0.0.1", "::1"].map(String::from));
     }
 
     pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        for directory in self.modules.iter().chain(&self.static_files) {
+        if let Some(directory) = &self.static_files {
             fs::create_dir_all(directory).map_err(|error| cannot("create", directory, &error))?;
         }
         self.check_is_not_served()?;
@@ -115,12 +123,14 @@ fn write_modules(
     dates: bool,
     output: Output,
 ) -> Result<(), Failure> {
+    fs::create_dir_all(directory).map_err(|error| cannot("create", directory, &error))?;
     // An application that works with bytes has no types, and its page uses `connectBytes`.
     if hooks.application(&NodeDir::new("."), None)?.schema().is_some() {
-        let (file, committee) = (directory.join("types.js"), Some(cluster.committee_path()));
-        Generate::Typescript { file, committee, dates }.run(hooks, output)?;
+        let file = directory.join(TYPES_MODULE);
+        let committee = Some(cluster.committee_path());
+        Generate::Typescript { file, committee, dates, is_for_dev: true }.run(hooks, output)?;
     }
-    let client = directory.join("outvote-client.js");
+    let client = directory.join(CLIENT_MODULE);
     replace_public(&client, CLIENT.as_bytes())?;
     output.print(&json!({"client": client.to_string_lossy()}), |_| format!("Wrote {}.", client.display()))
 }

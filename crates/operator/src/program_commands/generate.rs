@@ -11,11 +11,23 @@ use outvote_node::shapes::{Definitions, Schema, Shape, resolved, undescribed};
 use serde_json::json;
 use std::ffi::OsStr;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The first line of both files. A file without it is never overwritten.
 const HEADER: &str =
     "// Written by `generate typescript`. Run that command again instead of editing this file.\n";
+
+/// The line that marks a module which `dev` has written.
+const DEV_MARK: &str = "// This module is for a development cluster, and `dev` rewrites it.";
+
+/// Returns true if the module at `path` names a cluster that is not for development. `own` is the
+/// committee file of the development cluster, whose modules had no mark before release 0.2.
+pub(super) fn is_deployed(path: &Path, own: &Path) -> bool {
+    let Ok(text) = fs::read_to_string(path) else { return false };
+    let is_own =
+        outvote::load_committee(own).is_ok_and(|own| text.contains(&own.committee.config_digest().to_hex()));
+    text.contains("\nexport const cluster") && !text.contains(DEV_MARK) && !is_own
+}
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Generate {
@@ -33,12 +45,14 @@ pub(crate) enum Generate {
         /// Decodes times as `Date` instead of microseconds. A copied `Date` loses its microseconds.
         #[arg(long)]
         dates: bool,
+        #[arg(skip)]
+        is_for_dev: bool,
     },
 }
 
 impl Generate {
     pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let Self::Typescript { file, committee, dates } = self;
+        let Self::Typescript { file, committee, dates, is_for_dev } = self;
         let declarations_file = match file.extension().and_then(OsStr::to_str) {
             Some("js") => file.with_extension("d.ts"),
             Some("mjs") => file.with_extension("d.mts"),
@@ -61,6 +75,9 @@ impl Generate {
             // The cluster's ID would name the first committee, which may be the founder alone.
             let id = outvote::load_committee(&newest_committee(path))?.committee.config_digest().to_hex();
             files[0].1 += &["\nexport const cluster = '", &id, "';\n"].concat();
+            if is_for_dev {
+                files[0].1 += &[DEV_MARK, "\n"].concat();
+            }
             files[1].1 += "\nexport declare const cluster: string;\n";
         } else if fs::read_to_string(&file)
             .is_ok_and(|old| old.starts_with(HEADER) && old.contains("\nexport const cluster"))

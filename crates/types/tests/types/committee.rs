@@ -1,6 +1,6 @@
 //! Tests the committee and its parameters.
 
-use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey};
+use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey, ReplicaId};
 
 fn committee() -> Committee {
     let member =
@@ -58,4 +58,13 @@ fn a_later_committee_keeps_its_cluster_id_and_is_distinguished_by_it() {
     assert_eq!((read.cluster_id(), read), (Digest([1; 32]), one.clone()));
     assert_eq!(Committee { epoch: Epoch(0), ..one }.cluster_id(), committee().cluster_id());
     assert_eq!(size_of::<BoundedVec<u8, 1>>(), size_of::<Vec<u8>>());
+}
+
+#[test]
+fn both_keys_of_a_member_lead_to_its_own_id() {
+    let committee = committee();
+    for (id, member) in (0..).zip(committee.members.iter()) {
+        assert_eq!(member.keys().map(|key| committee.owner_of(&key)), [Some(ReplicaId(id)); 2]);
+    }
+    assert!(!committee.has_key(&PublicKey([99; 32])));
 }

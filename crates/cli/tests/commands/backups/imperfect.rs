@@ -173,6 +173,9 @@ fn a_backup_needs_only_its_history_to_be_restored() {
         );
     };
     is_restored("new", HOME);
+    // A directory that has lost only its data gets the backup's files too.
+    crate::restoring::copy_keys_and_settings(&stage, HOME, "kept");
+    is_restored("kept", HOME);
 
     fs::remove_file(root.join("config/stray")).unwrap();
     fs::rename(stage.path("backup/backup.index"), stage.path("index")).unwrap();

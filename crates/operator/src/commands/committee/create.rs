@@ -41,7 +41,7 @@ pub struct Create {
     #[arg(long, value_enum, default_value_t = ModeOption::Byzantine)]
     mode: ModeOption,
     /// The version of the application's rules with which the cluster starts. Defaults to the newest
-    /// version that all replicas support. With 1, older programs can read the file.
+    /// version that all replicas support.
     #[arg(long, value_name = "N")]
     rules: Option<NonZeroU16>,
     /// Starts the cluster from this snapshot, keeping all of its data.
@@ -108,9 +108,6 @@ impl Create {
         files::replace_public(&create.file, text.as_bytes())?;
         warn_of_loopback_addresses(&file.addresses);
         repeated_name_warning(&names, 0).iter().for_each(|warning| note(&format!("warning: {warning}")));
-        if create.rules.is_none() && create.from.is_none() {
-            warn_of_older_programs(&identities, hooks.newest_rules());
-        }
         let cluster = file.committee.cluster_id().to_hex();
         let result = json!({"cluster": cluster, "file": create.file.to_string_lossy(), "members": identities.len(), "names": names, "rules": rules});
         output.print(&result, |_| {
@@ -136,31 +133,13 @@ impl Create {
 
 /// G1: returns the requested rules version, or else the newest one that all replicas support.
 fn initial_rules(wanted: Option<NonZeroU16>, identities: &[IdentityFields]) -> Result<u16, Failure> {
-    let known = identities.iter().map(IdentityFields::newest_rules).min().unwrap_or(1);
+    let known = identities.iter().map(|identity| identity.rules.get()).min().unwrap_or(1);
     match wanted.map(NonZeroU16::get) {
         Some(wanted) if wanted > known => Err(Failure::usage(format!(
             "--rules {wanted} is not supported by every replica's program. Choose a rules version of at \
              most {known}, or upgrade the replicas and ask for their public identities again"
         ))),
         wanted => Ok(wanted.unwrap_or(known)),
-    }
-}
-
-/// Warns about replicas with an older program. One such replica keeps the whole cluster on older
-/// rules until all replicas have approved newer ones.
-fn warn_of_older_programs(identities: &[IdentityFields], own_rules: u16) {
-    let newest = identities.iter().map(IdentityFields::newest_rules).fold(own_rules, u16::max);
-    for (id, identity) in
-        identities.iter().enumerate().filter(|(_, identity)| identity.newest_rules() < newest)
-    {
-        note(&format!(
-            "warning: replica {id} ({}) runs an older program, so the cluster starts with an older rules \
-             version, which lacks the application's newest features. The cluster can switch to the newer \
-             version once all replicas support it. To use that version from the start, upgrade that \
-             replica, and create the committee file again with the output of `outvote init --again \
-             --address {0}`",
-            identity.address
-        ));
     }
 }
 

@@ -5,7 +5,7 @@ use crate::common::cluster_status::ClusterStatus;
 use outvote_node::status::BudgetOwner;
 use std::collections::BTreeMap;
 
-const CHECK_REPLICA: &str = "ask that replica's operator whether it runs the released program with a correct clock. \
+const CHECK_REPLICA: &str = "ask that replica's operator whether it runs an unmodified program with a correct clock. \
     If it keeps doing this, replace it (see docs/members.md)";
 
 /// Reports each used-up budget once, with the replicas that say so.

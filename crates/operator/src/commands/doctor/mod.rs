@@ -130,6 +130,9 @@ impl Doctor {
             }
             // The check of the replica directory has already reported this error.
             Err(_) if homes.is_empty() && findings.iter().any(Finding::is_about_committee) => {}
+            Err(failure) if self.home_dir.has_committee().is_ok_and(|has| !has) => {
+                findings.push(Finding::fail("committee", failure.to_string(), recovery::LOST_DISK))
+            }
             Err(failure) => {
                 findings.push(Finding::fail("committee", failure.to_string(), "fix the error above"))
             }

@@ -13,6 +13,11 @@ use std::time::Duration;
 /// How long the log and the database may take to read, because a hung disk reports no error.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// The advice for a directory that lacks what only a backup can bring back.
+pub(super) const LOST_DISK: &str = "if this machine ran a replica and has lost its disk or these files, run \
+    `outvote restore BACKUP` with your newest backup and an empty directory, and see \"A replica has lost its \
+    disk or its log\" in docs/recovery.md. Otherwise, fix the error above";
+
 /// Adds no finding if the replica only has to be started.
 pub(super) fn examine(name: &str, home: &NodeDir, findings: &mut Vec<Finding>) {
     // The other checks report unreadable keys and committee files.

@@ -65,6 +65,11 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
                     run_as_owner_hint(path),
                 ));
             }
+            Err(error) if !file.exists() => findings.push(Finding::fail(
+                format!("{name}: {} key", role.word()),
+                error.to_string(),
+                super::recovery::LOST_DISK,
+            )),
             Err(error) => findings.push(Finding::fail(
                 format!("{name}: {} key", role.word()),
                 error.to_string(),

@@ -108,7 +108,7 @@ pub(in crate::commands) struct SuccessorOptions {
     /// For scripts: starts the successor once the machines with these codes have come, and admits
     /// exactly those.
     #[arg(long, value_name = "CODE,...", value_delimiter = ',', value_parser = code, requires = "successor")]
-    expect: Vec<String>,
+    pub(in crate::commands) expect: Vec<String>,
     /// The successor's fault tolerance mode. It is Byzantine if it has at least four machines.
     #[arg(long, value_enum, requires = "successor")]
     mode: Option<ModeOption>,

@@ -36,6 +36,5 @@ fn line_from(words: &[&str], start: usize) -> String {
     }
     let line = joined[start..].split(['`', '"']).next().unwrap_or_default();
     let is_trailing = |sign: char| !sign.is_alphanumeric() && !matches!(sign, '@' | '=');
-    // Without a rules version, the line may end with a name, which can contain punctuation.
-    if line.contains(RULES_FIELD) { line.trim_end_matches(is_trailing) } else { line }.into()
+    line.trim_end_matches(is_trailing).into()
 }

@@ -5,6 +5,7 @@ use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::note;
 use crate::common::time_format::format_duration;
+use crate::hooks::Hooks;
 use outvote::NodeDir;
 use outvote::setup;
 use outvote::setup::steps::RestoreSource;
@@ -47,9 +48,22 @@ pub(in crate::commands) fn install_latest_committee(home: &NodeDir) {
     }
 }
 
+/// Says how this machine's users get their accounts back. `home` has the backup's settings.
+pub(in crate::commands) fn advise_users(hooks: &dyn Hooks, home: &NodeDir) {
+    hooks.restore_advice(home.root()).as_deref().into_iter().for_each(note);
+}
+
+/// Adds the backup's blobs and its users' keys to a directory that has its own replica keys.
+pub(in crate::commands) fn copy_files(backup: &backup::Backup, home: &NodeDir) -> Result<(), Failure> {
+    backup.copy_blobs(home)?;
+    copy_client_files(&backup.home(), home)?;
+    copy_backup_setting(&backup.home(), home)?;
+    Ok(())
+}
+
 /// Adds the users' keys and files to a replica directory. Each entry of `client/` is taken as a
 /// whole or not at all, so that the files of two users with the same name are never mixed.
-pub(in crate::commands) fn copy_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
+fn copy_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
     let [from, to] = [from, to].map(|home| home.root().join(ReplicaFile::ClientFolder));
     if !from.is_dir() {
         return Ok(());

@@ -3,15 +3,17 @@
 
 use super::backup::{self, describe_age};
 use super::{Restore, salvage};
+use crate::cluster_dir::public_keys;
 use crate::commands::gather::successor::RollCall;
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::{confirm, note};
 use crate::hooks::Hooks;
 use outvote::NodeDir;
+use outvote::membership::learner_code;
 use outvote::setup;
-use outvote::setup::steps::{Restoration, RestoreSource};
-use outvote_directory::restore::{self, Next, Question, Step, Target};
+use outvote::setup::steps::{Restoration, RestoreSource, has_only_unused_keys};
+use outvote_directory::restore::{self, Contents, Next, Question, Step, Target};
 use outvote_directory::{Reason, Refusal, Remedy};
 use outvote_node::{check_program, new_directory};
 
@@ -73,6 +75,31 @@ impl<'a> Case<'a> {
     pub(super) fn check_program(&self, hooks: &dyn Hooks) -> Result<(), Failure> {
         let home = self.restoration.settings();
         Ok(check_program(home, hooks.application_to_run(home)?)?)
+    }
+
+    /// Fails if `--expect` names the unused keys that the backup's are about to replace, because the
+    /// meeting would wait for them for ever.
+    pub(super) fn check_expected_codes(&self) -> Result<(), Failure> {
+        let Some(staged) = self.restoration.staged().filter(|_| has_only_unused_keys(self.home)) else {
+            return Ok(());
+        };
+        let code_of = |home: &NodeDir| home.keys().ok().map(|keys| learner_code(&public_keys(&keys)));
+        match code_of(self.home).filter(|code| self.options.successor_options.expect.contains(code)) {
+            Some(unused) => Err(Failure::usage(format!(
+                "nothing was changed. This machine takes the backup's keys, so its code is no longer {unused}. \
+                 {}",
+                match code_of(&staged.home).filter(|_| !self.has_lost_keys()) {
+                    Some(code) => format!("Pass {code} instead, to --expect on every machine"),
+                    None =>
+                        "Run this command without --expect, and then `outvote gather --print-code`".into(),
+                }
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    fn has_lost_keys(&self) -> bool {
+        self.restoration.facts.source.is_some_and(|source| source.contents == Contents::HistoryOnly)
     }
 
     /// H35: asks the members, and says whether the cluster has a quorum.
@@ -144,8 +171,10 @@ impl<'a> Case<'a> {
 
     fn explain(&mut self, Refusal { reason, remedy }: Refusal) -> Failure {
         let root = self.home.root().display();
+        let is_rejoining =
+            matches!(self.restoration.facts.target, Target::Replica { is_rejoining: true, .. });
         let text = match (reason, &self.roll_call) {
-            (Reason::HasQuorum, Some(found)) => return found.refuse_rival(),
+            (Reason::HasQuorum, Some(found)) => return found.refuse_rival(self.options.backup.is_some()),
             (Reason::OnlyCopyLost, _) => {
                 let lost = || format!("the only replica has lost data, so nothing was changed. {remedy}");
                 self.restoration.start_error.take().map_or_else(lost, |error| error.to_string())
@@ -170,6 +199,11 @@ impl<'a> Case<'a> {
             (Reason::HasData, _) => {
                 format!("the replica in {root} still has its data, so nothing was changed. {remedy}")
             }
+            // Such a replica has copied no state, or only part of one.
+            (Reason::HasOwnHistory, _) if is_rejoining => format!(
+                "the replica in {root} has begun to rejoin its old cluster, so nothing was changed. To start a \
+                 successor from the backup, pass an empty directory with --home"
+            ),
             (Reason::HasOwnHistory, _) => format!(
                 "{root} has data of its own, so nothing was changed. {remedy}, or pass an empty directory with --home"
             ),

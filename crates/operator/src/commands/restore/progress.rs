@@ -1,6 +1,6 @@
 //! Reports a restored replica's way back into the committee.
 
-use super::backup::install_latest_committee;
+use super::backup::{advise_users, install_latest_committee};
 use crate::commands::start::{StartedReplica, report_membership_changes};
 use crate::common::failure::Failure;
 use crate::common::output::{Output, line, note};
@@ -21,6 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub(super) async fn follow(
     hooks: &dyn Hooks,
     replica: &StartedReplica,
+    has_backup: bool,
     output: Output,
 ) -> Result<bool, Failure> {
     let StartedReplica { handle, own, .. } = replica;
@@ -49,6 +50,9 @@ pub(super) async fn follow(
     install_latest_committee(&home);
     if output == Output::Json {
         line(&json!({"event": "restored", "id": id}).to_string())?;
+    }
+    if has_backup {
+        advise_users(hooks, &home);
     }
     note(&format!(
         "This machine is replica {id} and votes again. Its keys are new, so run `outvote backup DIR` now.\nThe \

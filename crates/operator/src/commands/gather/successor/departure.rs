@@ -153,14 +153,15 @@ impl<'a> Inspection<'a> {
 
     fn explain(&self, reason: Reason) -> Failure {
         Failure::usage(match (reason, &self.roll_call) {
-            (Reason::HasQuorum, Some(roll_call)) => return roll_call.refuse_rival(),
+            (Reason::HasQuorum, Some(roll_call)) => return roll_call.refuse_rival(self.backup.is_some()),
             (Reason::CannotKeepDirectory, _) => format!(
                 "only a replica that still has its data can keep its directory, and it needs no --from. Pass an \
                  empty directory with --home instead of {}, and your backup with --from if you have one",
                 self.options.home.display()
             ),
             (Reason::TokenOfOtherCluster, _) => format!(
-                "this token continues another cluster than the one in {}, so nothing was changed",
+                "this token continues another cluster than the one in {}, so nothing was changed. Pass that \
+                 cluster's directory or backup, or join with an empty --home and no --from",
                 self.options.from.as_deref().unwrap_or(&self.options.home).display()
             ),
             _ if self.cannot_ask => {

@@ -10,6 +10,7 @@ use super::history::History;
 use super::meeting::{Arrival, Meeting};
 use super::{describe_history, finish_switch, second_attempt, seed_failure};
 use crate::cluster_dir::random_bytes;
+use crate::commands::restore::backup::advise_users;
 use crate::common::clock::now_us;
 use crate::common::connection::multi_thread_runtime;
 use crate::common::failure::Failure;
@@ -56,10 +57,12 @@ impl Gather {
         if history.last().0 == 0 || history.last() < home.lineage()?.base().sequence {
             return Err(Failure::usage(
                 "this replica has no block of its cluster's present members, so it cannot start a successor. \
-                 Start it on another machine, or from a backup",
+                 Start it on another machine, or from a newer backup with `outvote restore BACKUP --successor \
+                 --home NEW`",
             ));
         }
-        let names = ClientDir::of_replica(home.root())
+        // The directory's own committee file may be older or newer than the backup's.
+        let names = ClientDir::of_replica(backup.as_ref().map_or_else(|| home.clone(), Backup::home).root())
             .machine_names()
             .into_iter()
             .chain(std::iter::repeat(String::new()));
@@ -72,7 +75,9 @@ impl Gather {
         let founder =
             Founder { options: &self, terminal: &terminal, dir, history, others, offers: Vec::new() };
         let unheard = multi_thread_runtime()?.block_on(founder.run(hooks))?;
-        drop(backup);
+        if let Some(backup) = backup {
+            advise_users(hooks, &backup.home());
+        }
         finish_switch(&home)?;
         if let Some(invitation) = OpenInvitation::load(home.root()) {
             second_attempt::record_meeting(&home, &invitation.secret)?;
@@ -212,7 +217,8 @@ impl Founder<'_> {
                 arrival = meeting.next() => self.receive(arrival)?,
                 () = terminal.enter(), if may_end => {
                     let question = format!(
-                        "Later blocks on {} will be lost for good. Start the successor without them?",
+                        "These old machines are missing, although their owners may be here with new ones: {}. \
+                         Writes that only those old machines have will be lost for good.\nStart the successor without them?",
                         self.unheard().join(", ")
                     );
                     // The other machines wait for their responses in the meantime.

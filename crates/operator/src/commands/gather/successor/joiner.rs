@@ -9,7 +9,7 @@ use super::departure::{self, Departure, Outcome};
 use super::history::History;
 use super::meeting::PAGE_TIMEOUT;
 use super::{describe_history, finish_switch, second_attempt};
-use crate::commands::restore::backup::{copy_backup_setting, copy_client_files};
+use crate::commands::restore::backup::{advise_users, copy_files};
 use crate::common::connection::runtime;
 use crate::common::discovery::fetch_committee_file;
 use crate::common::failure::Failure;
@@ -18,8 +18,8 @@ use crate::hooks::Hooks;
 use outvote::{CommitteeFile, NodeDir};
 use outvote_client_dir::{ClientDir, moves};
 use outvote_crypto::CommitteeChain;
+use outvote_crypto::shell::shell_word;
 use outvote_directory::successor::{self, Fit, History as Source, Step};
-use outvote_node::backup::Backup;
 use outvote_node::joining::{Confirmation, JoinToken, TokenKind};
 use outvote_node::succession::{self, Offer, Page, Reply};
 use outvote_session::handovers_in;
@@ -69,19 +69,17 @@ pub(in super::super) fn join(
     note(&found.description);
     for step in steps {
         match step {
-            Step::CopyFromBackup => backup.iter().try_for_each(|backup| copy_from(backup, &home))?,
+            Step::CopyFromBackup => {
+                if let Some(backup) = &backup {
+                    copy_files(backup, &home)?;
+                    advise_users(hooks, &backup.home());
+                }
+            }
             Step::Retire => retire(&home, &token, &committee, found.abandons_successor)?,
             Step::RecordMeeting => second_attempt::record_meeting(&home, &token.secret)?,
         }
     }
     Ok(token)
-}
-
-fn copy_from(backup: &Backup, home: &NodeDir) -> Result<(), Failure> {
-    backup.copy_blobs(home)?;
-    copy_client_files(&backup.home(), home)?;
-    copy_backup_setting(&backup.home(), home)?;
-    Ok(())
 }
 
 fn retire(
@@ -203,7 +201,7 @@ impl Joiner<'_> {
             };
             self.deadline = None;
             page = match self.history.as_ref().filter(|_| reached < last) {
-                Some(history) => next_page(history, token, &page, reached)?,
+                Some(history) => next_page(self.options, history, token, &page, reached)?,
                 None if !locked.is_empty() => locked.pop_front().unwrap_or_default(),
                 None => {
                     self.terminal.status("Waiting for the inviter to start the successor.".into());
@@ -239,7 +237,8 @@ impl Joiner<'_> {
         let Some(record) =
             latest.filter(|record| clusters.is_empty() || clusters.contains(&record.committee.cluster_id()))
         else {
-            let reason = "this token is not for a successor of this machine's cluster";
+            let reason = "this machine did not join, because this token is not for a successor of its cluster. \
+                To join without its history, pass an empty directory with --home, and no --from";
             return Ok(Found::unfit(Fit::OtherCluster, reason));
         };
         let abandoned = clusters.first().filter(|own| **own != record.committee.cluster_id());
@@ -273,7 +272,13 @@ fn may_receive_blocks(history: &History, token: &JoinToken) -> bool {
 }
 
 /// Returns the page that follows `sent`, for a founder whose last block is `reached`.
-fn next_page(history: &History, token: &JoinToken, sent: &Page, reached: Sequence) -> Result<Page, Failure> {
+fn next_page(
+    options: &Gather,
+    history: &History,
+    token: &JoinToken,
+    sent: &Page,
+    reached: Sequence,
+) -> Result<Page, Failure> {
     let sent_up_to = sent.blocks.last().map_or(reached, |block| block.header.body.sequence);
     let was_refused = sent.commit.is_some() && reached < sent_up_to;
     let page = history.page_after(reached.max(sent_up_to))?;
@@ -281,12 +286,23 @@ fn next_page(history: &History, token: &JoinToken, sent: &Page, reached: Sequenc
         return Ok(page);
     }
     Err(Failure::rejected(format!(
-        "this machine has the history up to block {}, but cannot pass it on to the inviter, whose history ends \
-         at block {}. Nothing was changed. Ask the inviter to stop, and start the successor from this history \
-         instead, with `outvote restore`",
+        "this machine did not join, and keeps its history. It has the blocks up to {}, but cannot pass them on \
+         to the inviter, whose history ends at block {}. Ask the inviter to stop, and start the successor from \
+         this history instead, with `{}`",
         history.number_of(history.last()),
-        history.number_of(reached)
+        history.number_of(reached),
+        founding_command(options)
     )))
+}
+
+/// Returns the command that starts a successor from the history with which this machine came.
+fn founding_command(options: &Gather) -> String {
+    let mut words = vec!["outvote restore".to_string()];
+    words.extend(options.from.iter().map(shell_word));
+    words.push(format!("--successor --home {}", shell_word(&options.home)));
+    words.extend(options.address.iter().map(|address| format!("--address {}", shell_word(address.as_str()))));
+    words.extend(options.skip_damaged.then(|| "--skip-damaged".into()));
+    words.join(" ")
 }
 
 async fn exchange(

@@ -135,14 +135,16 @@ impl RollCall {
     }
 
     /// H35: the error for a successor of a cluster that can still commit.
-    pub(in crate::commands) fn refuse_rival(&self) -> Failure {
+    pub(in crate::commands) fn refuse_rival(&self, has_backup: bool) -> Failure {
+        let own = match (self.votes, has_backup) {
+            (true, _) => "Run `outvote start`",
+            (false, true) => "To rejoin it, run `outvote restore BACKUP` without --successor",
+            (false, false) => "To rejoin it, run `outvote restore` without --successor",
+        };
         let advice = match (self.found.members, self.votes) {
-            (1, true) => "Run `outvote start`",
-            (1, false) => "To practise a restore, pass --dry-run instead of --successor",
-            _ => {
-                "Run `outvote start`, or `outvote restore` without --successor. If some of them have lost \
-                 their data and cannot vote, stop those first"
-            }
+            (1, true) => own.into(),
+            (1, false) => "To practise a restore, run `outvote restore BACKUP --dry-run`".into(),
+            _ => format!("{own}. If some replicas have lost their data and cannot vote, stop those first"),
         };
         let quorum = self.describe_quorum();
         Failure::usage(format!(
