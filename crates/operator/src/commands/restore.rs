@@ -35,8 +35,8 @@ use std::time::SystemTime;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote restore ./backup --home ./ada")]
 pub struct Restore {
-    /// The newest directory from `outvote backup`, or one with copies of the replica's `config` and `keys`.
-    /// Leave it out if the replica directory still has those, or to continue an interrupted
+    /// The newest directory from `outvote backup`, or one with copies of the replica's `config` and
+    /// `keys`. Leave it out if the replica directory still has those, or to continue an interrupted
     /// restore. A snapshot file is loaded into a replica of the cluster that was created from it.
     #[arg(value_name = "BACKUP")]
     backup: Option<PathBuf>,

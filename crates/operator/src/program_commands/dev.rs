@@ -17,6 +17,8 @@ use std::path::{Path, PathBuf};
 
 /// The JavaScript client, which `npm run build` updates.
 const CLIENT: &str = include_str!("../../assets/outvote-client.js");
+/// The folder of the cluster's directory for the modules that must not replace deployed ones.
+const OWN_MODULES: &str = "modules";
 const REPLICAS: usize = 4;
 
 /// Runs four replicas in this terminal, for developing your application.
@@ -56,7 +58,7 @@ impl Dev {
         if self.modules.is_none()
             && web.files.as_ref().is_some_and(|files| is_deployed(&files.join(TYPES_MODULE), &committee))
         {
-            self.modules = Some(self.home.join("modules"));
+            self.modules = Some(self.home.join(OWN_MODULES));
             web.modules.clone_from(&self.modules);
         }
         web.hosts.extend(["localhost", "127.0.0.1", "::1"].map(String::from));

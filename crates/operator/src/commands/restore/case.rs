@@ -77,8 +77,8 @@ impl<'a> Case<'a> {
         Ok(check_program(home, hooks.application_to_run(home)?)?)
     }
 
-    /// Fails if `--expect` names the unused keys that the backup's are about to replace, because the
-    /// meeting would wait for them for ever.
+    /// Fails if `--expect` names the unused keys that the backup's are about to replace, because
+    /// the meeting would wait for them for ever.
     pub(super) fn check_expected_codes(&self) -> Result<(), Failure> {
         let Some(staged) = self.restoration.staged().filter(|_| has_only_unused_keys(self.home)) else {
             return Ok(());
