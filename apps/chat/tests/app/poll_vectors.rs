@@ -7,8 +7,8 @@ use crate::rules::town::person;
 use crate::views::{entry, kept};
 use outvote_chat::view::{Item, Timeline, tally};
 use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, Mark, PollChoice, PollContent, PollError,
-    ProfileView, Vote, poll_digest,
+    Change, ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, Mark, PollChoice, PollContent,
+    PollError, ProfileView, Vote, poll_digest,
 };
 use outvote_types::{Blob, Digest, Domain, WallTime, encode};
 use serde_json::json;
@@ -37,12 +37,22 @@ fn with_last(mut votes: Vec<EntryView>, change: impl FnOnce(&mut EntryView)) -> 
     votes
 }
 
+/// Adds the notice of a change that Eve has made to Ada's membership.
+fn with_notice(mut votes: Vec<EntryView>, change: Change, until: u64) -> Vec<EntryView> {
+    let ada = &votes[0];
+    let notice =
+        Content::Changed { person: ada.key, name: ada.author.clone(), change, until: WallTime(until) };
+    votes.push(entry(6 + votes.len() as u64, 3, &notice));
+    votes
+}
+
 // G79, G81, G82
 #[test]
 fn counting_matches_the_test_vectors() {
     let poll = lift(DEADLINE_US);
     let [car, train] = [Some(0), Some(1)];
     let changed = || votes(&[(1, car), (1, train)]);
+    let full = || votes(&[(1, car), (2, car)]);
     let cases = [
         ("nobody has voted", votes(&[]), ["", ""]),
         ("the order decides", votes(&[(3, car), (1, car), (2, car)]), ["eve ada ben", ""]),
@@ -64,6 +74,10 @@ fn counting_matches_the_test_vectors() {
         ("a vote without a tag is ignored", with_last(changed(), |vote| vote.notify.clear()), ["ada", ""]),
         ("a vote for another poll is ignored", with_last(changed(), |vote| vote.content[1] = 4), ["ada", ""]),
         ("a longer vote is ignored", with_last(changed(), |vote| vote.content.push(1)), ["ada", ""]),
+        ("leaving frees a place", with_notice(full(), Change::Left, 0), ["ben", ""]),
+        ("a removal frees a place", with_notice(full(), Change::Removed, 0), ["ben", ""]),
+        ("a ban frees a place", with_notice(full(), Change::Banned, DEADLINE_US), ["ben", ""]),
+        ("a vote for an unlimited choice stays", with_notice(changed(), Change::Left, 0), ["", "ada"]),
     ];
     let opened = poll_entry(&poll);
     let cases = cases.map(|(name, votes, expected)| {

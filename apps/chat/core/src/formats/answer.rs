@@ -522,6 +522,12 @@ pub enum ChatAnswer {
         /// True if a block has reached the deadline.
         is_closed: bool,
     } = 231,
+    /// The users whom clients must always show with the start of their keys.
+    Twins {
+        /// The users' keys, in ascending order. The list never changes.
+        #[serde(serialize_with = "super::hex_keys")]
+        people: Vec<PublicKey>,
+    } = 232,
 }
 
 /// The reason why a response could not be parsed as a successful [`ChatAnswer`].

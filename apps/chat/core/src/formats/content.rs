@@ -198,6 +198,16 @@ pub fn is_shown_as_picture(media: &str) -> bool {
 }
 
 impl Content {
+    /// Returns the user who has left the room, if the content is a notice that somebody left, or
+    /// was removed or banned.
+    pub(crate) fn departure(content: &[u8]) -> Option<PublicKey> {
+        match Self::read(content)? {
+            Self::Changed { person, change: Change::Left | Change::Removed, .. } => Some(person),
+            Self::Changed { person, change: Change::Banned, until, .. } if until.0 > 0 => Some(person),
+            _ => None,
+        }
+    }
+
     /// Creates a plain text message.
     #[must_use]
     pub fn text(text: impl Into<String>) -> Self {

@@ -62,11 +62,22 @@ fn from_base32(letters: &str) -> Option<Vec<u8>> {
 }
 
 impl Invitation {
-    /// The invitation for the owner of the replica with this consensus key. It is derived from the
-    /// key, so it is the same after a restart, and cannot be lost while the replica is a member.
+    /// The first invitation for the owner of the replica with this consensus key.
     #[must_use]
     pub fn of_machine(cluster: Digest, member: &KeyPair) -> Self {
-        let seed = Digest::of_parts(&[b"outvote chat seat key", &member.seed()[..]]);
+        Self::nth_of_machine(cluster, member, 0)
+    }
+
+    /// G32: one of the invitations for the owner of the replica with this consensus key. The one to
+    /// use has the lowest number that is neither used up nor withdrawn. They are derived from the
+    /// key, so they are the same after a restart, and cannot be lost while the replica is a member.
+    #[must_use]
+    pub fn nth_of_machine(cluster: Digest, member: &KeyPair, number: u32) -> Self {
+        // Stored chats contain the first link, which is derived without a number.
+        let first = Digest::of_parts(&[b"outvote chat seat key", &member.seed()[..]]);
+        let later =
+            || Digest::of_parts(&[b"outvote chat later seat", &member.seed()[..], &number.to_le_bytes()]);
+        let seed = if number == 0 { first } else { later() };
         Self { cluster, ticket: KeyPair::from_seed(seed.0), inviter: member.public_key() }
     }
 

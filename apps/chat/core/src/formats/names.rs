@@ -1,10 +1,37 @@
 //! User and room names.
 
 pub use outvote_text::{MAX_NAME_BYTES, composed, is_name};
+
+use caseless::Caseless as _;
 use outvote_types::{Digest, PublicKey};
+use unicode_normalization::UnicodeNormalization as _;
+use unicode_security::skeleton;
+
+/// A character that looks like a space, but that Unicode counts as a symbol.
+const BLANK_BRAILLE: char = '\u{2800}';
 
 /// The name of the public room that every chat has.
 pub const LOBBY: &str = "lobby";
+
+/// G89: returns the two forms by which replicas compare names. Two names look alike if they have a
+/// form in common.
+///
+/// One form cannot cover both shape and case. A capital `I` looks like `l` and folds to `i`, so a
+/// single form would also confuse `i` with `l`.
+#[must_use]
+pub fn confusable_forms(name: &str) -> [String; 2] {
+    [by_shape(name), by_shape(&caseless::default_case_fold_str(name))]
+}
+
+/// Returns a name's UTS 39 skeleton, without case, compatibility variants or white space. Each step
+/// can produce characters that the skeleton maps again. All tables come from pinned crates.
+fn by_shape(name: &str) -> String {
+    let decomposed: String = skeleton(name).nfkd().collect();
+    let folded: String = skeleton(&decomposed).default_case_fold().collect();
+    let is_visible = |sign: &char| *sign != BLANK_BRAILLE && is_name(sign.encode_utf8(&mut [0; 4]));
+    skeleton(&folded).filter(is_visible).collect()
+}
+
 /// Returns the name of the direct message room of two users. It is longer than any valid name, so
 /// no user can create a room with that name.
 #[must_use]

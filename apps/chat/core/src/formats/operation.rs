@@ -52,7 +52,7 @@ pub enum Restriction {
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Access {
-    /// A public room, which is open to every registered user.
+    /// A public room, which is open to the lobby's members.
     Public = 0,
     /// A private room, which is open only to members who were invited.
     InviteOnly = 1,
@@ -94,7 +94,7 @@ pub enum ChatOperation {
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         room: String,
     } = 3,
-    /// Adds a user to a private room. The author must be a moderator or an owner.
+    /// Adds a user to an unencrypted room. The author must be a moderator or an owner.
     Invite {
         /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
@@ -339,7 +339,7 @@ pub enum ChatOperation {
         shown: Title,
     } = 27,
     /// Registers the invitation link through which a replica's owner joins. The link's key is the
-    /// author.
+    /// author. It replaces the replica's earlier link.
     OpenSeat {
         /// The link's public key.
         key: PublicKey,

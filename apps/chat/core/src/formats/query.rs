@@ -326,6 +326,9 @@ pub enum ChatQuestion {
         /// Lists only votes with a higher index.
         after: u64,
     } = 231,
+    /// Lists the users whose names already looked alike when the chat began to refuse such names.
+    /// It must be signed. Returns [`crate::ChatAnswer::Twins`].
+    Twins {} = 232,
 }
 
 impl ChatQuestion {

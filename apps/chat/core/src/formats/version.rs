@@ -7,7 +7,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::WallTime;
 
 /// The newest rules version that this program supports.
-pub const NEWEST_RULES: u16 = 10;
+pub const NEWEST_RULES: u16 = 11;
 
 /// The rules version that is in effect, and the time at which it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -115,5 +115,37 @@ impl Rules {
     /// loses access to the room.
     pub(crate) const fn accepts_old_keys(self) -> bool {
         self.version >= 10
+    }
+
+    /// Returns true if public rooms are open only to the lobby's members and to invited guests,
+    /// unless the chat is a demo.
+    pub(crate) const fn guards_public_rooms(self) -> bool {
+        self.version >= 11
+    }
+
+    /// Returns true if a replica can replace its owner link, and the link ends with the replica's
+    /// membership.
+    pub(crate) const fn renews_owner_links(self) -> bool {
+        self.version >= 11
+    }
+
+    /// Returns true if a name must not look like another user's name or display name.
+    pub(crate) const fn refuses_similar_names(self) -> bool {
+        self.version >= 11
+    }
+
+    /// Returns true if an encrypted vote must use its poll's room key.
+    pub(crate) const fn binds_votes_to_poll_key(self) -> bool {
+        self.version >= 11
+    }
+
+    /// Returns true if an open poll lists the notice that one of its voters has left the room.
+    pub(crate) const fn lists_departures(self) -> bool {
+        self.version >= 11
+    }
+
+    /// Returns true if the demo's lobby refuses a copy of its first poll.
+    pub(crate) const fn refuses_repeated_demo_poll(self) -> bool {
+        self.version >= 11
     }
 }

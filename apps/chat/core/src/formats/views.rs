@@ -9,7 +9,7 @@ pub(crate) fn hex_key<S: Serializer>(key: &PublicKey, serializer: S) -> Result<S
     serializer.serialize_str(&key.to_hex())
 }
 
-fn hex_keys<S: Serializer>(keys: &[PublicKey], serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn hex_keys<S: Serializer>(keys: &[PublicKey], serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_seq(keys.iter().map(PublicKey::to_hex))
 }
 

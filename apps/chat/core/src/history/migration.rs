@@ -1,6 +1,6 @@
 //! The state migrations that run when a new rules version takes effect.
 
-use super::Outcome;
+use super::{Outcome, migration_to_11};
 use crate::formats::{Content, LOBBY, Refusal, composed};
 use crate::keys::{self, NameKind};
 use crate::rules::sponsors;
@@ -10,17 +10,17 @@ use outvote_types::{PublicKey, WallTime, encode};
 use std::collections::BTreeMap;
 
 /// The bounds of a migration's scan: the rows per range read, and the rows in total.
-struct Scan {
-    at_once: usize,
-    most: usize,
+pub(super) struct Scan {
+    pub(super) at_once: usize,
+    pub(super) most: usize,
 }
 
 /// The scan bounds for memberships and names. A membership beyond the limit is indexed when that
 /// member next writes in the room.
-const NAMES: Scan = Scan { at_once: 4096, most: 100_000 };
+pub(super) const NAMES: Scan = Scan { at_once: 4096, most: 100_000 };
 /// The scan bounds for entries, which are larger and so are read in smaller batches. Edits beyond
 /// the limit are not indexed.
-const ENTRIES: Scan = Scan { at_once: 500, most: 1_000_000 };
+pub(super) const ENTRIES: Scan = Scan { at_once: 500, most: 1_000_000 };
 /// The scan bounds for invitation links, each of which lists up to 100 guests.
 const LINKS: Scan = Scan { at_once: 500, most: 10_000 };
 /// The number of invited names whose sponsors are recorded. Each writes less than 200 bytes.
@@ -42,12 +42,13 @@ pub(crate) fn prepare(version: u16, context: &Context, state: &mut Writer<'_, '_
         4 => list_edits(&mut left, state),
         7 => record_sponsors(state),
         9 => count_link_usage(state),
+        11 => migration_to_11::prepare(context, &mut left, state),
         _ => Ok(()),
     }
 }
 
 /// Calls `each` for the rows in a key range, up to the scan's limit.
-fn for_rows(
+pub(super) fn for_rows(
     state: &mut Writer<'_, '_>,
     (mut from, to): (Vec<u8>, Vec<u8>),
     scan: Scan,
@@ -67,7 +68,7 @@ fn for_rows(
 }
 
 /// Writes a row if it fits in the remaining byte budget, and otherwise skips it.
-fn put(key: &[u8], value: &[u8], left: &mut usize, state: &mut Writer<'_, '_>) {
+pub(super) fn put(key: &[u8], value: &[u8], left: &mut usize, state: &mut Writer<'_, '_>) {
     if let Some(rest) = left.checked_sub(key.len() + value.len()) {
         *left = rest;
         state.0.put(key, value);

@@ -78,6 +78,15 @@
 //! | `W` length(1) room author(32) withdrawal(8) | the index of the text that this withdraws |
 //! | `V`, `F` | see [`users`] |
 //!
+//! Added in rules version 11:
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `o` 2 key(32) | the owner that this replica had when it replaced its owner link |
+//! | `A` length(1) room key(32) | true if this former member may return to this public room |
+//! | `L` key(32) | the time of this user's last ban from the lobby, which ended their links |
+//! | `N`, `T`, `U` | see [`users`] |
+//!
 //! New kinds of data get new tags, so existing records never have to move.
 
 pub(crate) mod blobs;
@@ -113,6 +122,8 @@ const SUBSCRIPTION: u8 = b'P';
 const SPONSORS: u8 = b'S';
 const DECISION: u8 = b'D';
 const WITHDRAWAL: u8 = b'W';
+const MAY_RETURN: u8 = b'A';
+const LINKS_ENDED: u8 = b'L';
 
 /// The namespace of a name. Users and rooms have separate namespaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -303,6 +314,7 @@ pub(crate) enum QuotaKind {
     TextBytes = 32,
     ModerationBytes = 33,
     ProfileChanges = 34,
+    OwnerLinks = 40,
 }
 
 pub(crate) fn quota(what: QuotaKind, owner: &[u8]) -> Vec<u8> {
@@ -346,6 +358,18 @@ pub(crate) fn owner_link_of(member: &PublicKey) -> Vec<u8> {
 
 pub(crate) fn owner_invitation(link: &PublicKey) -> Vec<u8> {
     key(OWNER_LINK, &[&[1], &link.0])
+}
+
+pub(crate) fn earlier_owner_of(member: &PublicKey) -> Vec<u8> {
+    key(OWNER_LINK, &[&[2], &member.0])
+}
+
+pub(crate) fn may_return(room: &str, person: &PublicKey) -> Vec<u8> {
+    in_room(MAY_RETURN, room, &person.0)
+}
+
+pub(crate) fn links_ended(person: &PublicKey) -> Vec<u8> {
+    key(LINKS_ENDED, &[&person.0])
 }
 
 pub(crate) fn invitation(of: &PublicKey) -> Vec<u8> {

@@ -35,7 +35,8 @@ pub(super) fn check(
 /// If `key` belongs to a valid invitation link, returns the link's room.
 pub(super) fn opened_by(key: &PublicKey, state: Records<'_>) -> Result<Option<String>, Refusal> {
     if let Some(owner_invitation) = state.owner_invitation(key)? {
-        return Ok(owner_invitation.owner.is_none().then(|| LOBBY.into()));
+        let is_open = state.owner_link_state(key, owner_invitation)? == InvitationState::Open;
+        return Ok(is_open.then(|| LOBBY.into()));
     }
     let now = state.time()?;
     let open = state.invitation(key)?.filter(|invitation| invitation.state(now) == InvitationState::Open);

@@ -17,7 +17,7 @@ pub(super) fn describe(caller: Caller, id: BlobId, state: Records<'_>) -> Result
     let now = state.time()?;
     let blob = state.blob(id)?.filter(|blob| !blob.is_expired(now)).ok_or(NOT_FOUND)?;
     let is_reader = match caller.load_room(&blob.room, state) {
-        Err(Refusal::NotShown(_)) => false,
+        Err(Refusal::NotShown(_) | Refusal::Banned(..)) => false,
         room => room.map(|_| true)?,
     };
     if !injected_bugs::requires("blob-readers", is_reader) {

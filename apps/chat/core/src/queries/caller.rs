@@ -31,6 +31,7 @@ pub(crate) fn answer(query: ChatQuestion, state: Records<'_>) -> Result {
             match decode(&query, state)? {
                 query @ (ChatQuestion::Profiles { .. }
                 | ChatQuestion::Picture { .. }
+                | ChatQuestion::Twins {}
                 | ChatQuestion::Poll { .. }) => users::answer(reader, query, state),
                 ChatQuestion::Usage {} => Err(Refusal::BadOperation("question")),
                 query => check_outsider(devices::caller(reader, &query, state)?, query, state),
@@ -43,6 +44,7 @@ pub(crate) fn answer(query: ChatQuestion, state: Records<'_>) -> Result {
         ChatQuestion::Usage {}
         | ChatQuestion::Profiles { .. }
         | ChatQuestion::Picture { .. }
+        | ChatQuestion::Twins {}
         | ChatQuestion::Poll { .. } => Err(Refusal::BadOperation("question")),
         query => check_outsider(Caller(None, None), query, state),
     }
@@ -108,7 +110,7 @@ fn check(
 
 impl Caller {
     /// G12: loads a room if the caller may read it. Otherwise the error is the same as for a room
-    /// that does not exist.
+    /// that does not exist, but a user who is banned from a public room learns that (G29).
     pub(super) fn load_room(
         self,
         typed: &str,
@@ -119,7 +121,9 @@ impl Caller {
             Ok(room)
         });
         room.map_err(|refusal| match refusal {
-            Refusal::NoSuchRoom(_) | Refusal::NotAMember(_) => Refusal::NotShown(typed.into()),
+            Refusal::NoSuchRoom(_) | Refusal::NotAMember(_) | Refusal::LobbyMembersOnly => {
+                Refusal::NotShown(typed.into())
+            }
             other => other,
         })
     }
@@ -167,7 +171,7 @@ fn answer_to(caller: Caller, query: ChatQuestion, state: Records<'_>) -> Result 
             people::of_room(&caller.load_room(&room, state)?, after, page(limit), state)
         }
         ChatQuestion::Directory { starts_with, after, limit } => {
-            people::directory(&starts_with, after.as_deref(), page(limit), state)
+            people::directory(caller.0, &starts_with, after.as_deref(), page(limit), state)
         }
         ChatQuestion::File { room, author, file, from } => {
             files::pieces(&caller.load_room(&room, state)?, &author, &file, from, state)

@@ -66,7 +66,7 @@ pub(super) fn for_replica(key: &PublicKey, state: Records<'_>) -> Result {
 fn status(key: &PublicKey, state: Records<'_>) -> std::result::Result<InvitationStatus, Refusal> {
     if let Some(owner_invitation) = state.owner_invitation(key)? {
         let came = u16::from(owner_invitation.owner.is_some());
-        let state = if came == 0 { InvitationState::Open } else { InvitationState::UsedUp };
+        let state = state.owner_link_state(key, owner_invitation)?;
         let room = Some(LOBBY.into());
         return Ok(InvitationStatus { state, uses: 1, came, until_us: NEVER_US, room, by: None });
     }

@@ -44,6 +44,7 @@ pub(crate) fn decode(bytes: &[u8], state: Records<'_>) -> std::result::Result<Ch
         ChatQuestion::Profiles { .. } | ChatQuestion::Picture { .. } | ChatQuestion::Poll { .. } => {
             state.rules().map(Rules::has_polls_and_profiles)
         }
+        ChatQuestion::Twins {} => state.rules().map(Rules::refuses_similar_names),
         _ => Ok(true),
     };
     match ChatQuestion::decode(bytes) {

@@ -6,9 +6,12 @@ use crate::keys::{self, NameKind};
 use crate::rules::LoadedRoom;
 use crate::state::{Limits, Member, Records, record};
 use outvote_types::PublicKey;
+use std::collections::BTreeSet;
 
 /// The maximum number of mute and ban records that one query scans.
 const RESTRICTED_MAX: usize = 500;
+/// The maximum number of rooms, and of memberships in all of them, that a guest's directory covers.
+const ROOMMATES_MAX: usize = 5000;
 
 pub(super) fn of_room(room: &LoadedRoom, after: Option<PublicKey>, limit: u32, state: Records<'_>) -> Result {
     let (name, now) = (&room.name, state.time()?);
@@ -48,8 +51,28 @@ fn banned(room: &LoadedRoom, state: Records<'_>) -> std::result::Result<Vec<Bann
     Ok(banned)
 }
 
-pub(super) fn directory(starts_with: &str, after: Option<&str>, limit: u32, state: Records<'_>) -> Result {
+/// G87: lists all users for the lobby's members. Other users see only those who share a room with
+/// them.
+pub(super) fn directory(
+    caller: Option<PublicKey>,
+    starts_with: &str,
+    after: Option<&str>,
+    limit: u32,
+    state: Records<'_>,
+) -> Result {
     let start = composed(starts_with);
+    if let Some(guest) = caller
+        && !state.is_lobby_member(&guest)?
+    {
+        let mut people = roommates(&guest, state)?;
+        people.retain(|person| {
+            person.name.starts_with(&start) && after.is_none_or(|after| person.name.as_str() > after)
+        });
+        let is_last = people.len() <= limit as usize;
+        people.truncate(limit as usize);
+        let next = people.last().filter(|_| !is_last).map(|person| person.name.clone());
+        return Ok(ChatAnswer::Directory { people, next });
+    }
     let (all, end) = NameKind::Person.behind(None);
     let prefix = [&all[..], start.as_bytes()].concat();
     let behind = after.map(|after| NameKind::Person.behind(Some(after)).0);
@@ -66,4 +89,28 @@ pub(super) fn directory(starts_with: &str, after: Option<&str>, limit: u32, stat
     }
     let next = people.last().filter(|_| !is_last).map(|person| person.name.clone());
     Ok(ChatAnswer::Directory { people, next })
+}
+
+/// Returns a user and the members of the rooms that this user is in and may read, sorted by name.
+fn roommates(user: &PublicKey, state: Records<'_>) -> std::result::Result<Vec<IdentityView>, Refusal> {
+    let prefix = keys::room_of(user, "");
+    let mut found = BTreeSet::from([*user]);
+    let mut left = ROOMMATES_MAX;
+    for (row, _) in state.0.prefix(&prefix, ROOMMATES_MAX) {
+        let name = std::str::from_utf8(&row[prefix.len()..]).map_err(|_| Refusal::StateDamaged)?;
+        if left == 0 || !state.is_open_to(name, &state.room(name)?, user)? {
+            continue;
+        }
+        for (row, _) in state.0.prefix(&keys::after_member(name, None), left) {
+            found.insert(keys::member_key(name, &row).ok_or(Refusal::StateDamaged)?);
+            left -= 1;
+        }
+    }
+    let mut people = Vec::with_capacity(found.len());
+    for key in found {
+        let identity = state.identity(&key)?.ok_or(Refusal::StateDamaged)?;
+        people.push(IdentityView { name: identity.name, key, since_us: identity.since.0 });
+    }
+    people.sort_unstable_by(|one, other| one.name.cmp(&other.name));
+    Ok(people)
 }

@@ -1,11 +1,25 @@
-//! Looks up who may send and see a read mark, in a replica's own state. A corrupt record counts as
-//! missing.
+//! Looks up who may read a room, and who may send and see a read mark, in a replica's own state. A
+//! corrupt record counts as missing.
 
 use super::subscriptions::user_of;
 use crate::formats::Mark;
 use crate::state::Records;
 use outvote_ledger::StateReader;
 use outvote_types::{Digest, PublicKey};
+
+/// G12: returns true if the user may read the room, whose name must be spelled as it is stored.
+#[must_use]
+pub fn may_read(user: &PublicKey, room: &str, state: &StateReader<'_>) -> bool {
+    let records = Records(*state);
+    records.room(room).and_then(|record| records.check_access(room, &record, Some(user))).is_ok()
+}
+
+/// G87: returns true if the user may list all users, and read the public rooms from which they are
+/// not banned.
+#[must_use]
+pub fn is_lobby_member(user: &PublicKey, state: &StateReader<'_>) -> bool {
+    Records(*state).check_lobby_member(user).is_ok()
+}
 
 /// U30: returns true if the mark's device is a current device of the mark's user.
 #[must_use]
@@ -22,9 +36,7 @@ pub fn group_of(user: &PublicKey, state: &StateReader<'_>) -> Option<Digest> {
 /// U30: returns true if the mark's user may read its room.
 #[must_use]
 pub fn is_by_reader(mark: &Mark, state: &StateReader<'_>) -> bool {
-    let records = Records(*state);
-    let room = records.room(&mark.room);
-    room.and_then(|room| records.check_access(&mark.room, &room, Some(&mark.user))).is_ok()
+    may_read(&mark.user, &mark.room, state)
 }
 
 /// U32: returns true if the user has read marks switched on.
@@ -39,7 +51,7 @@ pub fn shares_reading(user: &PublicKey, state: &StateReader<'_>) -> bool {
 #[must_use]
 pub fn shares_in(user: &PublicKey, room: &str, state: &StateReader<'_>) -> bool {
     let records = Records(*state);
-    records.room(room).is_ok()
+    may_read(user, room, state)
         && matches!(records.member(room, user), Ok(Some(_)))
         && shares_reading(user, state)
 }

@@ -52,7 +52,8 @@ pub(crate) fn read_after(after: Option<&str>, state: Records<'_>) -> (Vec<Row>, 
     (pairs, is_last)
 }
 
-/// A private room is listed only for its members and its owner, and a direct message for nobody.
+/// A public room is listed for its readers, a private room for its members and its owner, and a
+/// direct message for nobody.
 pub(crate) fn is_listed(
     name: &str,
     room: &Room,
@@ -61,7 +62,8 @@ pub(crate) fn is_listed(
 ) -> std::result::Result<bool, Refusal> {
     Ok(match (room.access, reader) {
         _ if is_direct(name) => false,
-        (Access::Public, _) => true,
+        (Access::Public, Some(key)) => state.is_open_to(name, room, key)?,
+        (Access::Public, None) => true,
         (Access::InviteOnly, Some(key)) => room.owner == *key || state.member(name, key)?.is_some(),
         (Access::InviteOnly, None) => false,
     })

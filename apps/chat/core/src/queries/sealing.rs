@@ -62,7 +62,7 @@ fn seals(caller: Caller, rooms: Vec<String>, state: Records<'_>) -> Result {
         let (name, member) = match caller.load_room(&room, state) {
             Ok(loaded) => (loaded.name, caller.0),
             Err(Refusal::NotShown(name)) if invited_to.as_ref() == Some(&name) => (name, None),
-            Err(Refusal::NotShown(_)) => continue,
+            Err(Refusal::NotShown(_) | Refusal::Banned(..)) => continue,
             Err(other) => return Err(other),
         };
         let Some(head) = state.head(&name)? else { continue };

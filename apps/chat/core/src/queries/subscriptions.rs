@@ -84,7 +84,9 @@ fn subscribers(
 ) -> Result<Vec<Recipient>, Refusal> {
     let mut recipients = Vec::new();
     for user in subscribed_members(&room.name, state)? {
-        if !injected_bugs::requires("push-only-unread", is_unread(user)?) {
+        if !injected_bugs::requires("push-only-unread", is_unread(user)?)
+            || !state.is_open_to(&room.name, &room.record, &user)?
+        {
             continue;
         }
         for (key, value) in state.0.prefix(&keys::subscriptions_of(&user), usize::MAX) {

@@ -16,7 +16,7 @@ pub(super) fn of_rooms(caller: Caller, rooms: Vec<RoomName>, state: Records<'_>)
         let name = match caller.load_room(&room, state) {
             Ok(loaded) => loaded.name,
             Err(Refusal::NotShown(name)) if invited_to.as_ref() == Some(&name) => name,
-            Err(Refusal::NotShown(_)) => continue,
+            Err(Refusal::NotShown(_) | Refusal::Banned(..)) => continue,
             Err(other) => return Err(other),
         };
         titles.extend(state.load(&keys::title(&name))?.map(|shown| RoomTitle { room, shown }));

@@ -1,4 +1,4 @@
-//! The queries for profiles and polls.
+//! The queries for profiles, look-alike names and polls.
 
 use super::Result;
 use super::caller::Caller;
@@ -8,7 +8,10 @@ use crate::keys::users as keys;
 use crate::state::{Records, record};
 use outvote_types::PublicKey;
 
-/// Answers a query for profiles or a poll, which `reader` has signed.
+/// The maximum number of users in the response to `Twins`, which has only one page.
+const TWINS_MAX: usize = 10_000;
+
+/// Answers one of these queries, which `reader` has signed.
 pub(super) fn answer(reader: PublicKey, query: ChatQuestion, state: Records<'_>) -> Result {
     let caller = Caller(Some(user_of(&reader, state)?), Some(reader));
     match query {
@@ -16,6 +19,7 @@ pub(super) fn answer(reader: PublicKey, query: ChatQuestion, state: Records<'_>)
         ChatQuestion::Picture { person } => {
             Ok(ChatAnswer::Picture { bytes: state.0.get(&keys::picture(&person)).unwrap_or_default() })
         }
+        ChatQuestion::Twins {} => twins(state),
         ChatQuestion::Poll { room, index, after } => {
             poll(&caller.load_room(&room, state)?.name, index, after, state)
         }
@@ -39,6 +43,13 @@ fn profiles(after: u64, state: Records<'_>) -> Result {
     let rows = state.0.range(&from, &end, MAX_PAGE as usize);
     let profiles = rows.iter().map(|(_, row)| record(row)).collect::<std::result::Result<_, _>>()?;
     Ok(ChatAnswer::Profiles { profiles, newest: state.newest_revision()? })
+}
+
+/// G90: lists the users whose names looked alike before the rules refused such names.
+fn twins(state: Records<'_>) -> Result {
+    let rows = state.0.prefix(&keys::all_twins(), TWINS_MAX);
+    let people = rows.iter().map(|(row, _)| row.last_chunk().copied().map(PublicKey));
+    Ok(ChatAnswer::Twins { people: people.collect::<Option<_>>().ok_or(Refusal::StateDamaged)? })
 }
 
 /// G81: returns a poll with the votes whose indices are above `after`.

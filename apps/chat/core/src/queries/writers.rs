@@ -1,6 +1,7 @@
 //! Looks up the sender of a request that has not been executed yet, in a replica's own state. A
 //! corrupt record counts as missing.
 
+use super::readers::may_read;
 use super::subscriptions::user_of;
 use crate::formats::Access;
 use crate::state::Records;
@@ -18,14 +19,14 @@ pub fn account_of(device: &PublicKey, state: &StateReader<'_>) -> Option<PublicK
 /// would become one by writing at time `now`.
 #[must_use]
 pub fn is_writer(device: &PublicKey, room: &str, now: WallTime, state: &StateReader<'_>) -> bool {
-    let Some(user) = user_of(device, state) else { return false };
+    let Some(user) = user_of(device, state).filter(|user| may_read(user, room, state)) else { return false };
     let records = Records(*state);
     let is_unrestricted =
         || records.limits(room, &user).is_ok_and(|limits| limits.muted_until.max(limits.banned_until) <= now);
     matches!(records.member(room, &user), Ok(Some(_))) || (is_public(room, state) && is_unrestricted())
 }
 
-/// Returns true if every user may read the room.
+/// Returns true if the room is public. That does not mean that every user may read it (G87).
 #[must_use]
 pub fn is_public(room: &str, state: &StateReader<'_>) -> bool {
     Records(*state).room(room).is_ok_and(|room| room.access == Access::Public)

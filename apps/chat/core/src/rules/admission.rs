@@ -63,7 +63,9 @@ fn of_link(key: &PublicKey, state: Records<'_>) -> Outcome<Option<Vec<u8>>> {
             of_user(&link.by, b"links", state)
         };
     }
-    if state.owner_invitation(key)?.is_some_and(|link| link.owner.is_none()) {
+    if let Some(link) = state.owner_invitation(key)?
+        && state.owner_link_state(key, link)? == InvitationState::Open
+    {
         return Ok(Some(key.0.to_vec()));
     }
     let offer = state.offer(key)?.filter(|offer| offer.answer.is_none() && now < offer.until);

@@ -39,7 +39,9 @@ pub(super) fn create(
         return Err(Refusal::BadOperation("invitation"));
     }
     let room = state.read().load_room(&typed)?;
-    if room.record.access == Access::Public && state.read().rules()?.has_access_control() {
+    if room.is_guarded(state.read())? {
+        state.read().check_public_inviter(&room.name, &room.staff, &context.author)?;
+    } else if room.record.access == Access::Public && state.read().rules()?.has_access_control() {
         room.check_role(context, Role::Moderator)?;
     } else {
         room.check_inviter(context)?;
@@ -160,8 +162,10 @@ pub(super) fn end(
     is_creator: impl Fn(&PublicKey) -> bool,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
+    // A link that is invalid only while its creator lacks a right must not become valid again.
+    let ends_invalid = state.read().guards_public_rooms()?;
     for (key, invitation) in state.read().invitations(room)? {
-        if !invitation.is_revoked && is_creator(&invitation.by) {
+        if (ends_invalid || !invitation.is_revoked) && is_creator(&invitation.by) {
             state.save(&keys::invitation(&key), &StoredInvitation { is_revoked: true, ..invitation });
         }
     }

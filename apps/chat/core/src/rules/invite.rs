@@ -6,10 +6,14 @@ use crate::state::Writer;
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// G20: lets a moderator or an owner add a user to a private room.
+/// G20: lets a moderator or an owner add a user to an unencrypted room.
 pub(super) fn apply(context: &Context, typed: &str, member: PublicKey, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().load_room(typed)?;
-    room.check_inviter(context)?;
+    if room.is_guarded(state.read())? {
+        state.read().check_public_inviter(&room.name, &room.staff, &context.author)?;
+    } else {
+        room.check_inviter(context)?;
+    }
     sealing::check_not_sealed(&room, state.read())?;
     state.read().identity(&member)?.ok_or(Refusal::NoSuchKey(member))?;
     room.check_not_banned(context, &member, state.read())?;

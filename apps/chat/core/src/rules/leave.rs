@@ -1,6 +1,6 @@
 //! Leaves a room.
 
-use super::{Result, invitations};
+use super::{Result, invitations, polls};
 use crate::formats::{Access, Change, ChatAnswer, Refusal, Rules};
 use crate::state::Writer;
 use outvote_ledger::Context;
@@ -22,7 +22,10 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
         return Err(Refusal::LastOwner(room.name));
     }
     room.remove_member(&person, state)?;
-    if room.record.access == Access::InviteOnly {
+    // A public room gets a notice only if a poll needs it (G82).
+    if room.record.access == Access::InviteOnly
+        || !polls::open_polls_of(context, &room.name, &person, state.read())?.is_empty()
+    {
         room.note(context, person, (Change::Left, WallTime(0)), state)?;
     }
     if rules.has_links() {

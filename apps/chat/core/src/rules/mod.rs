@@ -28,6 +28,7 @@
 
 // Helpers that several rules use.
 mod acting;
+mod names;
 mod presence;
 mod quota;
 mod rights;
@@ -109,6 +110,7 @@ pub(crate) fn apply(
             | ChatOperation::ProposeDevice { .. }
     ) {
         presence::check_in(context, state)?;
+        rights::check_standing(context, &operation, state.read())?;
     }
     let mut charge = quota::charge_for(&operation).filter(|_| rules.has_link_allowances());
     // G3: these two are charged first, which decides between two reasons for a rejection.

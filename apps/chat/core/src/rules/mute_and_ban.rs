@@ -47,6 +47,10 @@ pub(super) fn apply(
     if is_banned && room.name == LOBBY && rules.has_polls_and_profiles() {
         profile::clear(&person, state)?;
     }
+    if is_banned && room.name == LOBBY && state.read().guards_public_rooms()? {
+        // G88: the user could otherwise return under a new name, through a link to any other room.
+        state.save(&keys::links_ended(&person), &context.time);
+    }
     room.note(context, person, (change, until), state)?;
     Ok(ChatAnswer::Restricted { room: room.name, person, what, until_us: until.0 })
 }

@@ -4,7 +4,9 @@
 //! message, in [`crate::view::Timeline`].
 
 use super::{LoadedRoom, Result, edit, polls, sealing, withdraw};
-use crate::formats::{ChatAnswer, Content, FIRST_NOTE, MAX_TEXT_BYTES, PollTag, Refusal, Rules};
+use crate::formats::{
+    ChatAnswer, Content, EncryptedMessage, FIRST_NOTE, MAX_TEXT_BYTES, PollTag, Refusal, Rules,
+};
 use crate::state::Writer;
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
@@ -76,7 +78,13 @@ pub(super) fn append(
     state: &mut Writer<'_, '_>,
 ) -> Result {
     room.admit_writer(context, state)?;
-    sealing::check_content(context, rules, &room, &content, state.read())?;
+    // G77: an encrypted vote uses its poll's key, however old that is, which `polls` checks.
+    let uses_poll_key = rules.binds_votes_to_poll_key()
+        && matches!(PollTag::of(&notify, &content), Some(PollTag::Vote { .. }))
+        && EncryptedMessage::read(&content).is_some();
+    if !uses_poll_key {
+        sealing::check_content(context, rules, &room, &content, state.read())?;
+    }
     if rules.deletes_edits()
         && let Some(message) = Content::edited_index(&content)
     {

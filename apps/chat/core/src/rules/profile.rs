@@ -1,6 +1,6 @@
 //! Changes a user's display name, picture or switch for read marks.
 
-use super::{Outcome, quota};
+use super::{Outcome, names, quota};
 use crate::formats::{
     ChatAnswer, LOBBY, MAX_PROFILE_PICTURE_BYTES, ProfileView, Refusal, composed, is_display_name,
     is_profile_picture,
@@ -82,6 +82,10 @@ fn load(person: &PublicKey, state: Records<'_>) -> Outcome<ProfileView> {
 fn store(before: &ProfileView, mut profile: ProfileView, state: &mut Writer<'_, '_>) -> Outcome<()> {
     if profile == *before {
         return Ok(());
+    }
+    if profile.display_name != before.display_name {
+        names::release(&profile.key, &before.display_name, state)?;
+        names::reserve(&profile.key, &profile.display_name, state)?;
     }
     if profile.picture.is_none() {
         state.0.delete(&keys::picture(&profile.key));

@@ -1,6 +1,6 @@
 //! Registers a user's name.
 
-use super::{Outcome, Result, presence};
+use super::{Outcome, Result, names, presence};
 use crate::formats::{ChatAnswer, LOBBY, Refusal, Role, composed, is_name};
 use crate::keys::NameKind;
 use crate::state::{Identity, Writer};
@@ -28,6 +28,7 @@ pub(super) fn take_name(context: &Context, typed: &str, state: &mut Writer<'_, '
     if state.read().stored_name(NameKind::Person, &name)?.is_some() {
         return Err(Refusal::NameTaken(name));
     }
+    names::reserve(&context.author, &name, state)?;
     claim_lobby(context, state)?;
     state.save_identity(&context.author, &Identity { name: name.clone(), since: context.time });
     presence::note(context, state)?;

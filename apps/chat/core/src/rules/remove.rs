@@ -2,11 +2,12 @@
 
 use super::{Result, invitations};
 use crate::formats::{Change, ChatAnswer, Refusal, Rules};
+use crate::keys;
 use crate::state::Writer;
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// G28: ends the user's membership and role, and invalidates all links to the room.
+/// G28: ends the user's membership, role and right to return, and invalidates all links to the room.
 pub(super) fn apply(
     context: &Context,
     rules: Rules,
@@ -16,10 +17,16 @@ pub(super) fn apply(
 ) -> Result {
     let mut room = state.read().load_room(typed)?;
     room.check_outranks(context, &member)?;
-    if state.read().member(&room.name, &member)?.is_none() {
+    let is_guarded = room.is_guarded(state.read())?;
+    if state.read().member(&room.name, &member)?.is_some() {
+        room.remove_member(&member, state)?;
+    } else if !(is_guarded && state.read().is_admitted(&room.name, &member)?) {
         return Err(Refusal::NoSuchMember(room.name, member));
     }
-    room.remove_member(&member, state)?;
+    // A user who has left a public room still reads it, and so can be removed too.
+    if is_guarded {
+        state.save(&keys::may_return(&room.name, &member), &false);
+    }
     room.note(context, member, (Change::Removed, WallTime(0)), state)?;
     if rules.has_links() {
         // G23: the removed user may know other members' links, and could use them to rejoin.

@@ -1,25 +1,52 @@
 //! Permission checks for actions in a room.
 
 use super::{LoadedRoom, Outcome};
-use crate::formats::{Access, Refusal, Role};
+use crate::formats::{Access, ChatOperation, LOBBY, Refusal, Role};
 use crate::keys;
-use crate::state::{Limits, Records, Writer};
+use crate::state::{Records, Writer};
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
 
-impl Records<'_> {
-    pub(crate) fn limits(&self, room: &str, person: &PublicKey) -> Outcome<Limits> {
-        Ok(self.load(&keys::limits(room, person))?.unwrap_or_default())
+/// G87, G88: checks that the author of an operation may use the public room that it names, and that
+/// a user who is banned from the lobby creates no link. The operation's own rule reports a missing
+/// or private room.
+pub(super) fn check_standing(
+    context: &Context,
+    operation: &ChatOperation,
+    state: Records<'_>,
+) -> Outcome<()> {
+    if !state.guards_public_rooms()? {
+        return Ok(());
+    }
+    let author = &context.author;
+    match operation {
+        ChatOperation::CreateRoom { access: Access::Public, .. } => return state.check_lobby_member(author),
+        // A user needs no access to leave a room, or to cancel an upload to it (G71).
+        ChatOperation::CreateRoom { .. } | ChatOperation::Leave { .. } | ChatOperation::DropFile { .. } => {
+            return Ok(());
+        }
+        ChatOperation::CreateTicket { .. } => state.check_ban(LOBBY, author)?,
+        _ => {}
+    }
+    let Some(typed) = operation.room() else { return Ok(()) };
+    let Some(name) = state.stored_name(keys::NameKind::Room, typed)? else { return Ok(()) };
+    match state.find_room(&name)? {
+        Some(room) if room.access == Access::Public => state.check_access(&name, &room, Some(author)),
+        _ => Ok(()),
     }
 }
 
 impl LoadedRoom {
+    /// G29, G88: fails while the user is banned from this room, or from all public rooms.
     pub(crate) fn check_not_banned(
         &self,
         context: &Context,
         person: &PublicKey,
         state: Records<'_>,
     ) -> Outcome<()> {
+        if self.is_guarded(state)? {
+            state.check_ban(LOBBY, person)?;
+        }
         let until = state.limits(&self.name, person)?.banned_until;
         if until > context.time { Err(Refusal::Banned(self.name.clone(), until)) } else { Ok(()) }
     }
@@ -60,6 +87,11 @@ impl LoadedRoom {
             return Err(Refusal::RoomIsPublic(self.name.clone()));
         }
         self.check_role(context, Role::Moderator)
+    }
+
+    /// Returns true for a public room that guests can use only if they are invited to it.
+    pub(super) fn is_guarded(&self, state: Records<'_>) -> Outcome<bool> {
+        Ok(self.record.access == Access::Public && state.guards_public_rooms()?)
     }
 
     /// Checks that the author has at least the role `needed`.

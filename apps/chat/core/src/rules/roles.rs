@@ -1,7 +1,7 @@
 //! Assigns roles, and lets members step down from a role.
 
 use super::{LoadedRoom, Outcome, Result, invitations};
-use crate::formats::{Change, ChatAnswer, Refusal, Role, Rules};
+use crate::formats::{Change, ChatAnswer, LOBBY, Refusal, Role, Rules};
 use crate::state::Writer;
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
@@ -58,10 +58,19 @@ pub(super) fn end_links_of_members(
     room: &LoadedRoom,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
-    if rules.has_links() {
-        invitations::end(&room.name, |creator| room.staff.role(creator) < Role::Moderator, state)?;
+    if !rules.has_links() {
+        return Ok(());
     }
-    Ok(())
+    // G21: the replicas' owners need no role to invite to the lobby.
+    let mut exempt = Vec::new();
+    if room.name == LOBBY && room.is_guarded(state.read())? {
+        for member in state.read().replica_keys() {
+            exempt.extend(state.read().owner_of(&member)?);
+        }
+    }
+    let has_lost_right =
+        |creator: &PublicKey| room.staff.role(creator) < Role::Moderator && !exempt.contains(creator);
+    invitations::end(&room.name, has_lost_right, state)
 }
 
 pub(super) const fn as_change(role: Role) -> Change {

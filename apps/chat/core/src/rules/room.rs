@@ -1,6 +1,6 @@
 //! Loads and updates the room that an operation or query refers to.
 
-use super::{Outcome, sealing};
+use super::{Outcome, polls, sealing};
 use crate::formats::{Change, Content, Refusal, Role, composed};
 use crate::keys::{self, NameKind};
 use crate::state::{EntryContent, Member, Message, Records, Room, RoomEntry, Staff, Writer};
@@ -24,11 +24,6 @@ impl Records<'_> {
         let record = self.room(&name)?;
         let staff = self.staff(&name, &record)?;
         Ok(LoadedRoom { name, record, staff })
-    }
-
-    pub(crate) fn staff(&self, name: &str, room: &Room) -> Outcome<Staff> {
-        let opener = || Staff { owners: vec![room.owner], ..Staff::default() };
-        Ok(self.load(&keys::staff(name))?.unwrap_or_else(opener))
     }
 
     /// Resolves a typed name to its stored spelling. Tries the exact text, then its NFC form, and
@@ -69,9 +64,13 @@ impl LoadedRoom {
     }
 
     /// Removes a member from the room. The member loses their role, unless they are the last owner.
+    /// G87: they keep the right to return to a public room.
     pub(super) fn remove_member(&mut self, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
         state.drop_member(&self.name, &mut self.record, person);
         state.0.delete(&keys::room_of(person, &self.name));
+        if self.is_guarded(state.read())? {
+            state.save(&keys::may_return(&self.name, person), &true);
+        }
         if self.staff.role(person) != Role::Member && self.staff.owners != [*person] {
             self.staff.set(person, Role::Member);
             self.save_staff(state);
@@ -109,6 +108,8 @@ impl LoadedRoom {
     ) -> Outcome<()> {
         let name = state.read().name_of(&person)?;
         let content = Content::Changed { person, name, change, until }.encode();
-        self.append(context, Vec::new(), content, state).map(drop)
+        let is_departure = Content::departure(&content).is_some();
+        let index = self.append(context, Vec::new(), content, state)?;
+        if is_departure { polls::on_departure(context, (&self.name, index), &person, state) } else { Ok(()) }
     }
 }

@@ -8,16 +8,6 @@ use crate::state::{Records, Sponsors, Writer};
 use outvote_types::PublicKey;
 
 impl Records<'_> {
-    /// Returns true if the user owns a replica of the current committee.
-    pub(crate) fn owns_replica(&self, person: &PublicKey) -> Outcome<bool> {
-        for replica in self.0.members().into_iter().flat_map(|members| &members.committee.members) {
-            if self.owner_of(&replica.consensus_key)? == Some(*person) {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
-
     pub(super) fn is_host(&self, person: &PublicKey) -> Outcome<bool> {
         Ok(self.load_room(LOBBY)?.staff.role(person) >= Role::Moderator || self.owns_replica(person)?)
     }

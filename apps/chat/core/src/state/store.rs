@@ -1,7 +1,7 @@
 //! Typed access to the chat's state, for both operations and queries.
 
-use super::{EntryContent, Identity, Member, Message, OwnerInvitation, Room, RoomEntry, StoredInvitation};
-use crate::formats::{Access, Content, MAX_INVITATIONS, Refusal, is_direct, is_name};
+use super::{EntryContent, Identity, Member, Message, Room, RoomEntry, StoredInvitation};
+use crate::formats::{Content, MAX_INVITATIONS, Refusal, is_direct, is_name};
 use crate::keys;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::{StateReader, StateWriter};
@@ -98,7 +98,8 @@ impl Records<'_> {
     pub(crate) fn invitation(&self, key: &PublicKey) -> Result<Option<StoredInvitation>, Refusal> {
         let mut invitation: Option<StoredInvitation> = self.load(&keys::invitation(key))?;
         if let Some(link) = invitation.as_mut().filter(|link| !link.is_revoked) {
-            link.is_revoked = self.rules()?.has_devices() && self.is_creator_revoked(key, link)?;
+            link.is_revoked = (self.rules()?.has_devices() && self.is_creator_revoked(key, link)?)
+                || self.has_creator_lost_right(link)?;
         }
         Ok(invitation)
     }
@@ -112,27 +113,6 @@ impl Records<'_> {
             Ok((key, self.invitation(&key)?.ok_or(Refusal::StateDamaged)?))
         })
         .collect()
-    }
-
-    /// G12: checks that the room is public or that `key` is a member. The same check guards reading
-    /// and posting.
-    pub(crate) fn check_access(
-        &self,
-        name: &str,
-        room: &Room,
-        key: Option<&PublicKey>,
-    ) -> Result<(), Refusal> {
-        let is_allowed = match (room.access, key) {
-            (Access::Public, _) => true,
-            (Access::InviteOnly, Some(key)) => self.member(name, key)?.is_some(),
-            (Access::InviteOnly, None) => false,
-        };
-        if is_allowed { Ok(()) } else { Err(Refusal::NotAMember(name.into())) }
-    }
-
-    /// Returns the record of the owner link with this key.
-    pub(crate) fn owner_invitation(&self, key: &PublicKey) -> Result<Option<OwnerInvitation>, Refusal> {
-        if self.rules()?.has_access_control() { self.load(&keys::owner_invitation(key)) } else { Ok(None) }
     }
 }
 

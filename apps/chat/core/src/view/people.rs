@@ -54,12 +54,19 @@ pub struct People {
     by_skeleton: BTreeMap<String, BTreeSet<PublicKey>>,
     /// Each user's display name, and its `skeleton`.
     display_names: BTreeMap<PublicKey, (String, String)>,
+    /// The users whom the replicas list as having look-alike names.
+    twins: BTreeSet<PublicKey>,
 }
 
 impl People {
     /// Records a user's key and name.
     pub fn note(&mut self, key: PublicKey, name: &str) {
         self.by_skeleton.entry(skeleton(name)).or_default().insert(key);
+    }
+
+    /// G90: records the response to the `Twins` query. These users always get a tag.
+    pub fn note_twins(&mut self, twins: impl IntoIterator<Item = PublicKey>) {
+        self.twins.extend(twins);
     }
 
     /// Records a user's display name. An empty or invalid one removes it.
@@ -79,6 +86,7 @@ impl People {
             self.by_skeleton.entry(skeleton).or_default().extend(keys);
         }
         self.display_names = newer.display_names;
+        self.twins.extend(newer.twins);
     }
 
     /// Returns a user's display name, which is not escaped.
@@ -130,7 +138,9 @@ impl People {
     fn tagged(&self, key: &PublicKey, name: &str, is_like_pair: bool) -> String {
         let name_shown = escape_name(name);
         let digits = key.to_hex();
-        let others = self.by_skeleton.get(&skeleton(name)).into_iter().flatten().filter(|item| *item != key);
+        let twins = self.twins.contains(key).then_some(&self.twins);
+        let alike = self.by_skeleton.get(&skeleton(name)).into_iter().chain(twins);
+        let others = alike.flatten().filter(|item| *item != key);
         let in_common = others.map(|other| {
             let both = digits.bytes().zip(other.to_hex().into_bytes());
             both.take_while(|(item, other)| item == other).count()

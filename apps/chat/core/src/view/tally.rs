@@ -1,17 +1,22 @@
 //! Counts the votes of a poll.
 
-use crate::formats::{EntryView, PollContent, Vote};
+use crate::formats::{Content, EntryView, PollContent, Vote};
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 
 /// G81, G82: returns each choice's voters in the order in which they chose it, so the first of them
 /// have its places. `votes` are the decrypted entries of the poll at `index`, in the order of their
-/// indices. Each voter is represented by the vote with which they chose.
+/// indices. Each voter is represented by the vote with which they chose. A notice among the votes
+/// frees the place of a user who has left the room.
 #[must_use]
 pub fn tally<'a>(poll: &PollContent, index: u64, votes: &'a [EntryView]) -> Vec<Vec<&'a EntryView>> {
     let mut standing: BTreeMap<PublicKey, (usize, &EntryView)> = BTreeMap::new();
     let is_in_time = |entry: &&EntryView| poll.deadline().is_none_or(|deadline| entry.time_us < deadline.0);
     for entry in votes.iter().filter(is_in_time) {
+        if let Some(person) = Content::departure(&entry.content) {
+            standing.retain(|voter, (choice, _)| *voter != person || poll.choices()[*choice].places == 0);
+            continue;
+        }
         let Some(vote) = Vote::read(&entry.notify, &entry.content).filter(|vote| vote.poll == index) else {
             continue;
         };

@@ -19,12 +19,13 @@ fn flood(town: &mut Town, who: &KeyPair) -> usize {
 fn text_is_limited_per_user_and_per_link() {
     let mut town = Town::new();
     let names = invite(&mut town, &person(1), 10..16);
+    let first = town.entries(&person(1), "lobby").unwrap().len() as u64;
     let written: Vec<_> = names[..5].iter().map(|name| flood(&mut town, name)).collect();
     assert_eq!(written, [31, 31, 31, 31, 0]);
     town.say(&names[5], "lobby", &text("I can still write")).unwrap();
     while town.say(&names[0], "lobby", &text("x")).is_ok() {}
     assert_eq!(refused(town.say(&names[0], "lobby", &text("x"))), "too-many");
-    town.hide(&names[0], "lobby", 0).unwrap();
+    town.hide(&names[0], "lobby", first).unwrap();
     assert_eq!(flood(&mut town, &person(1)), 33, "a replica's owner has no quota");
     town.wait(DAY_US);
     town.say(&names[0], "lobby", &text("x")).unwrap();
@@ -150,5 +151,5 @@ fn a_ban_from_the_lobby_suspends_the_accounts_of_a_guest_but_not_of_an_operator(
     assert_eq!(are_strangers(&town), [true, true, false, false]);
     town.wait(2 * DAY_US);
     town.say(&person(1), "lobby", &text("time has passed")).unwrap();
-    assert_eq!(are_strangers(&town), [false; 4]);
+    assert_eq!(are_strangers(&town), [false, true, false, false], "the ban has ended her link for good");
 }

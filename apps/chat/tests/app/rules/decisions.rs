@@ -3,13 +3,12 @@
 use super::blobs::{kept, reserve};
 use super::sponsors::{chain, upload};
 use super::storage::MIB;
-use super::town::{DAY_US, Town, committee, person, refused};
+use super::town::{DAY_US, Town, person, refused};
 use outvote_chat::{
     ChatAnswer, ChatError, ChatOperation, ChatQuestion, Decision, GivenApproval, Opens, Restriction,
 };
 use outvote_crypto::KeyPair;
-use outvote_ledger::Members;
-use outvote_types::{Answer, BoundedVec, Committee, Epoch, ReplicaId, WallTime};
+use outvote_types::{Answer, ReplicaId, WallTime};
 
 fn parse(answer: &Answer) -> Result<ChatAnswer, String> {
     ChatAnswer::parse(answer).map_err(|error| match error {
@@ -80,10 +79,7 @@ fn a_liar_cannot_repeat_forge_replay_or_hoard_approvals() {
 fn the_approval_of_a_replaced_replica_does_not_count() {
     let (mut town, decision) = (Town::new(), release(&person(3), false));
     assert_eq!(approve(&mut town, decision, &[0, 3]), Ok(waiting(2)));
-    let mut members = committee().members.into_inner();
-    members[3].consensus_key = person(77).public_key();
-    town.committee = Committee { epoch: Epoch(1), members: BoundedVec::truncated(members), ..committee() };
-    town.sandbox = town.sandbox.with_members(Members::of(&town.committee));
+    town = town.replace_last_replica();
     assert_eq!(approve(&mut town, decision, &[1]), Ok(waiting(2)));
 }
 
@@ -143,6 +139,9 @@ fn a_long_release_continues_in_steps_and_spares_later_files() {
 #[test]
 fn a_quorum_gives_the_lobby_a_new_owner_at_once() {
     let (mut town, ada, ben) = (Town::new(), person(1), person(2));
+    // Ada gives her replica to Eve, because a replica's owner can always invite to the lobby.
+    let handover = town.renew_owner_link(0, 1).unwrap();
+    town.come_by(&handover, &person(3), "").unwrap();
     let link = |number| {
         let (key, opens) = (person(number).public_key(), Opens::room("lobby".into(), 1));
         ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() }
@@ -153,7 +152,7 @@ fn a_quorum_gives_the_lobby_a_new_owner_at_once() {
     town.act(&ada, &link(50)).unwrap();
     let decision = Decision::TransferLobby { person: ben.public_key() };
     assert_eq!(approve(&mut town, decision, &[1, 2]), Ok(waiting(2)));
-    assert_eq!(refused(town.act(&ben, &link(51))), "not-allowed");
+    assert_eq!(refused(town.act(&ben, &link(51))), "banned");
 
     assert_eq!(approve(&mut town, decision, &[3]), Ok(decided(0)));
     town.act(&ben, &link(51)).unwrap();

@@ -55,10 +55,9 @@ fn a_new_chat_admits_only_the_owners_of_its_replicas() {
     assert_eq!(refused(town.come_by(&own, &ada, "")), "bad-name");
     assert!(town.come_by(&own, &ada, "ada").is_ok() && town.come_by(&own, &ada, "ada").is_ok());
     assert_eq!(owners(&town), [None, None, Some("ada".into()), None]);
-    // Once for each member key, also for a replica that lies.
+    // Registering a used link again does not reopen it.
     town.create_owner_link(2);
     assert_eq!(refused(town.come_by(&own, &eve, "eve")), "revoked");
-    assert_eq!(refused(town.act(&link, &ChatOperation::OpenSeat { key, approval: good })), "too-many");
 
     // The lobby's owner cannot lock another machine's owner out.
     let (next, ben) = (town.create_owner_link(0), person(2));
@@ -93,8 +92,8 @@ fn an_upgrade_sets_who_may_register_and_keeps_all_existing_users() {
 #[test]
 fn a_lobby_invitation_admits_its_holder_and_reveals_nothing_else() {
     let (mut town, ada, link, kim) = (Town::new(), person(1), person(50), person(4));
-    assert_eq!(refused(town.act(&person(2), &link_to("lobby", &link))), "not-allowed");
     town.create(&ada, "garden", Access::Public).unwrap();
+    assert_eq!(refused(town.act(&person(2), &link_to("garden", &link))), "not-allowed");
     town.act(&ada, &link_to("lobby", &link)).unwrap();
     let titles =
         |room: &str| ChatQuestion::Titles { rooms: BoundedVec::truncated(vec![RoomName(room.into())]) };
@@ -152,7 +151,11 @@ fn doings(room: &str, access: Access) -> Vec<ChatOperation> {
         ChatOperation::CreateRoom { room: room(), access },
         ChatOperation::CreateRoom { room: room(), access },
         ChatOperation::Remove { room: room(), member: ben },
-        ChatOperation::Invite { room: room(), member: ben },
+        // Rules version 4 invites nobody to a public room.
+        match access {
+            Access::Public => ChatOperation::Join { room: room() },
+            Access::InviteOnly => ChatOperation::Invite { room: room(), member: ben },
+        },
         ChatOperation::SetRole { room: room(), person: ben, role: Role::Moderator },
         ChatOperation::Post { room: room(), text: "hello".into() },
         ChatOperation::HideMessage { room: room(), index: 99 },

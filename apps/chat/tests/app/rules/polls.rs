@@ -1,11 +1,12 @@
 //! Tests how replicas list and protect the votes of a poll.
 
-use super::town::{DAY_US, Town, person, refused, text};
+use super::town::{DAY_US, Town, committee, person, refused, text};
+use outvote_chat::view::tally;
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, NEWEST_RULES, PollChoice, PollContent, Vote,
     poll_digest,
 };
-use outvote_types::{Blob, BoundedVec, PublicKey, WallTime};
+use outvote_types::{Blob, BoundedVec, Committee, PublicKey, WallTime, salt_with_rules_version};
 
 pub(crate) fn lift(deadline: u64) -> PollContent {
     let choices = [("Ada's car", 2), ("The train", 0)];
@@ -146,6 +147,70 @@ fn nobody_deletes_a_vote_or_edits_a_poll_and_deleting_the_poll_leaves_a_notice()
     assert_eq!(refused(listed(&town, 3, poll, 0)), "no-such-poll");
     assert_eq!(refused(vote(&mut town, 3, poll, 0)), "no-such-poll");
     town.hide(&person(2), "lobby", poll.1 + 1).unwrap();
+}
+
+/// Returns the voters for each choice of a poll, as a client counts them.
+fn counted(town: &Town, poll: (&str, u64)) -> Vec<String> {
+    let (entry, votes, total, _) = listed(town, 1, poll, 0).unwrap();
+    assert_eq!(total, votes.len() as u64);
+    let content = PollContent::read(&entry.notify, &entry.content).unwrap();
+    let names = |voters: &Vec<&EntryView>| {
+        voters.iter().map(|vote| vote.author.as_str()).collect::<Vec<_>>().join(" ")
+    };
+    tally(&content, poll.1, &votes).iter().map(names).collect()
+}
+
+// G79, G82
+#[test]
+fn a_voter_who_leaves_or_is_removed_or_banned_frees_her_place_in_open_polls() {
+    type Departure = fn(&mut Town, &str) -> Result<ChatAnswer, String>;
+    let departures: [Departure; 3] = [
+        |town, room| town.leave(&person(2), room),
+        |town, room| town.remove(&person(1), room, &person(2)),
+        |town, room| town.ban(&person(1), room, &person(2)),
+    ];
+    for depart in departures {
+        for (version, room) in [(NEWEST_RULES, "attic"), (NEWEST_RULES, "lobby"), (10, "attic")] {
+            let mut town = Town::with_rules(version);
+            town.invite(&person(1), "attic", &person(2)).unwrap();
+            let now = town.sandbox.context.time.0;
+            let [closed, limited, unlimited] =
+                [1, 3, 3].map(|days| (room, open(&mut town, room, &lift(now + days * DAY_US)).unwrap()));
+            for (poll, choice) in [(closed, 0), (limited, 0), (unlimited, 1)] {
+                vote(&mut town, 2, poll, choice).unwrap();
+                vote(&mut town, 1, poll, choice).unwrap();
+            }
+            town.upgrade_through(version + 1..=NEWEST_RULES);
+            town.wait(DAY_US);
+            depart(&mut town, room).unwrap();
+            assert_eq!(counted(&town, closed), ["ben ada", ""]);
+            assert_eq!(counted(&town, limited), ["ada", ""]);
+            assert_eq!(counted(&town, unlimited), ["", "ben ada"]);
+
+            town.wait(2 * DAY_US);
+            let (entry, votes, ..) = listed(&town, 1, limited, 0).unwrap();
+            let digest =
+                votes.iter().fold(poll_digest(None, &entry), |sum, vote| poll_digest(Some(sum), vote));
+            assert_eq!(certify(&mut town, 1, limited), Ok(ChatAnswer::PollCertified { digest }));
+        }
+    }
+}
+
+// G91
+#[test]
+fn only_the_demos_lobby_refuses_a_copy_of_its_first_poll() {
+    for demo in [true, false] {
+        let genesis_salt = salt_with_rules_version([7; 32], NEWEST_RULES);
+        let mut town = Town::of(Committee { genesis_salt, demo, ..committee() });
+        town.register(&person(1), "ada").unwrap();
+        town.register(&person(2), "ben").unwrap();
+        town.say(&person(2), "lobby", &text("hello")).unwrap();
+        let poll = lift(0);
+        open(&mut town, "lobby", &poll).unwrap();
+        let copy = town.act(&person(2), &tagged("lobby", &[poll.tag()], poll.encode(WallTime(2), [8; 16])));
+        assert_eq!(copy.err().as_deref(), demo.then_some("poll-exists"));
+        open(&mut town, "lobby", &lift(DAY_US)).unwrap();
+    }
 }
 
 // G12, G13, G77

@@ -8,7 +8,8 @@ use outvote_crypto::KeyPair;
 use outvote_types::{Blob, Digest, WallTime};
 use std::ops::Range;
 
-/// Lets `inviter` register the people with these numbers through one link to a new room.
+/// Lets `inviter` register the people with these numbers through one link to a new room. They can
+/// all write in the lobby.
 pub(super) fn invite(town: &mut Town, inviter: &KeyPair, numbers: Range<u8>) -> Vec<KeyPair> {
     let room = format!("room{}", numbers.start);
     town.create(inviter, &room, Access::InviteOnly).unwrap();
@@ -18,6 +19,9 @@ pub(super) fn invite(town: &mut Town, inviter: &KeyPair, numbers: Range<u8>) -> 
     town.act(inviter, &ChatOperation::CreateTicket { key, opens, until, label: String::new() }).unwrap();
     for number in numbers.clone() {
         town.come_by(&link, &person(number), &format!("guest{number}")).unwrap();
+        if town.entries(&person(number), "lobby").is_err() {
+            town.invite(&person(1), "lobby", &person(number)).unwrap();
+        }
     }
     numbers.map(person).collect()
 }

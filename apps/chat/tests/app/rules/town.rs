@@ -3,7 +3,8 @@
 
 use outvote_chat::{
     Access, Chat, ChatAnswer, ChatError, ChatOperation, ChatQuestion, Content, EntryView, GivenApproval,
-    Invitation, NEWEST_RULES, Opens, Registration, RoomSummary, owner_link_statement, rules_statement,
+    Invitation, NEWEST_RULES, Opens, Registration, Restriction, RoomSummary, owner_link_statement,
+    rules_statement,
 };
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_ledger::{Members, Sandbox};
@@ -138,11 +139,16 @@ impl Town {
 
     /// This member makes the link for its owner.
     pub fn create_owner_link(&mut self, id: u16) -> KeyPair {
-        let link = Invitation::of_machine(self.committee.cluster_id(), &member(id)).ticket;
+        self.renew_owner_link(id, 0).unwrap()
+    }
+
+    /// Lets this replica register its owner link with this number.
+    pub fn renew_owner_link(&mut self, id: u16, number: u32) -> Result<KeyPair, String> {
+        let link = Invitation::nth_of_machine(self.committee.cluster_id(), &member(id), number).ticket;
         let key = link.public_key();
         let approval = self.approval(id, WallTime(0), owner_link_statement(&key));
-        self.act(&link, &ChatOperation::OpenSeat { key, approval }).unwrap();
-        link
+        self.act(&link, &ChatOperation::OpenSeat { key, approval })?;
+        Ok(link)
     }
 
     /// Comes in by a link, under this name unless the key has one.
@@ -195,7 +201,10 @@ impl Town {
         };
         let free = owners.iter().find(|view| view.owner.is_none());
         let link = match free {
-            Some(view) => self.create_owner_link(view.replica),
+            // An upgrade to rules version 11 may have withdrawn the first link.
+            Some(view) => {
+                self.renew_owner_link(view.replica, 0).or_else(|_| self.renew_owner_link(view.replica, 1))?
+            }
             None => self.link_to_lobby(),
         };
         self.come_by(&link, who, name)?;
@@ -219,6 +228,37 @@ impl Town {
 
     pub fn remove(&mut self, who: &KeyPair, room: &str, whom: &KeyPair) -> Result<ChatAnswer, String> {
         self.act(who, &ChatOperation::Remove { room: room.into(), member: whom.public_key() })
+    }
+
+    pub fn leave(&mut self, who: &KeyPair, room: &str) -> Result<ChatAnswer, String> {
+        self.act(who, &ChatOperation::Leave { room: room.into() })
+    }
+
+    /// Bans a user for a day.
+    pub fn ban(&mut self, who: &KeyPair, room: &str, whom: &KeyPair) -> Result<ChatAnswer, String> {
+        let until = WallTime(self.sandbox.context.time.0 + DAY_US);
+        let person = whom.public_key();
+        self.act(who, &ChatOperation::Restrict { room: room.into(), person, what: Restriction::Ban, until })
+    }
+
+    /// Creates a link to an unencrypted room, which admits many people and never expires.
+    pub fn link(&mut self, who: &KeyPair, room: &str) -> Result<KeyPair, String> {
+        let link = KeyPair::from_seed(Digest::of_canonical(&(room, self.sandbox.context.sequence.0)).0);
+        let key = link.public_key();
+        let opens = Opens::room(room.into(), 100);
+        let until = WallTime(u64::MAX);
+        self.act(who, &ChatOperation::CreateTicket { key, opens, until, label: String::new() })?;
+        Ok(link)
+    }
+
+    /// Replaces the last replica with one that has another key.
+    pub fn replace_last_replica(mut self) -> Self {
+        let mut members = self.committee.members.into_inner();
+        members[3].consensus_key = member(77).public_key();
+        self.committee =
+            Committee { epoch: Epoch(1), members: BoundedVec::truncated(members), ..committee() };
+        self.sandbox = self.sandbox.with_members(Members::of(&self.committee));
+        self
     }
 
     pub fn say(&mut self, who: &KeyPair, room: &str, content: &Content) -> Result<ChatAnswer, String> {

@@ -154,6 +154,7 @@ fn every_query_about_rooms_shows_a_member_that_the_room_exists() {
                 | ChatQuestion::Usage {}
                 | ChatQuestion::Profiles { .. }
                 | ChatQuestion::Picture { .. }
+                | ChatQuestion::Twins {}
                 | ChatQuestion::Signed { .. }
                 | ChatQuestion::Vouched { .. }
         );

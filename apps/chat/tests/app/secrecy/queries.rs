@@ -117,6 +117,7 @@ pub(super) fn every_kind(target: &Target, page: &Page, caller: Option<PublicKey>
         ChatQuestion::Usage {},
         ChatQuestion::Profiles { after: index },
         ChatQuestion::Picture { person: creator },
+        ChatQuestion::Twins {},
         ChatQuestion::Poll { room: room(), index: target.poll, after: index },
         // A stranger and a replica wrap these two, and the caller may wrap them once more.
         signed(&entries, &KeyPair::from_seed([77; 32])),

@@ -30,6 +30,9 @@ pub enum Refusal {
     /// Another user already has this name.
     #[error("the name {name} belongs to another key: take another name", name = quoted(.0))]
     NameTaken(String),
+    /// The name looks like another user's name or display name, but is not exactly a user's name.
+    #[error("this name looks like another user's name or display name: choose one that differs more")]
+    NameTooSimilar,
     /// The key is already registered, under the given name.
     #[error("this key is registered as {name} already, for ever", name = quoted(.0))]
     AlreadyRegistered(String),
@@ -48,6 +51,9 @@ pub enum Refusal {
     /// The caller is not a member of this private room.
     #[error("the room {room} is for its members: ask its owner for an invitation", room = quoted(.0))]
     NotAMember(String),
+    /// The caller is a guest, to whom this public room was not opened.
+    #[error("public rooms are for the lobby's members: ask one of its moderators for an invitation")]
+    LobbyMembersOnly,
     /// The targeted user is not a member of this room.
     #[error("the key {key} is no member of the room {room}", key = .1.to_hex(), room = quoted(.0))]
     NoSuchMember(String, PublicKey),
@@ -145,6 +151,14 @@ pub enum Refusal {
     /// The entry has a vote's tag, but is not a valid vote.
     #[error("this is not a vote for one of the poll's choices: pick a choice that the poll lists")]
     BadVote,
+    /// The vote is not encrypted with the same room key as its poll.
+    #[error(
+        "a vote must be encrypted with its poll's key: update your program, or open a new poll if this one is older than the room's encryption"
+    )]
+    VoteUnderOtherKey,
+    /// The poll repeats the first poll of the demo's lobby.
+    #[error("the lobby already has this poll: vote in it")]
+    PollExists,
     /// The operation would delete a vote.
     #[error("a vote cannot be deleted: vote again, or retract your vote while the poll is open")]
     VoteIsFinal,
@@ -177,9 +191,10 @@ impl Refusal {
             Self::NoSuchRoom(_) | Self::NotShown(_) => "no-such-room",
             Self::RoomExists(_) => "room-exists",
             Self::NameTaken(_) | Self::DisplayNameTaken => "name-taken",
+            Self::NameTooSimilar => "name-too-similar",
             Self::AlreadyRegistered(_) => "already-registered",
             Self::NotRegistered | Self::NoSuchKey(_) | Self::NoSuchName(_) => "not-registered",
-            Self::NotAMember(_) | Self::NoSuchMember(..) => "not-a-member",
+            Self::NotAMember(_) | Self::NoSuchMember(..) | Self::LobbyMembersOnly => "not-a-member",
             Self::NotTheOwner(_) => "not-the-owner",
             Self::NotAllowed(..) => "not-allowed",
             Self::Muted(..) => "muted",
@@ -205,7 +220,8 @@ impl Refusal {
             Self::NoSuchPoll => "no-such-poll",
             Self::PollClosed => "poll-closed",
             Self::PollOpen => "poll-open",
-            Self::BadVote => "bad-vote",
+            Self::BadVote | Self::VoteUnderOtherKey => "bad-vote",
+            Self::PollExists => "poll-exists",
             Self::VoteIsFinal | Self::PollIsFinal => "poll-is-final",
             Self::BadPicture => "bad-picture",
             Self::RoomIsPublic(_) | Self::BadOperation(_) => "bad-operation",

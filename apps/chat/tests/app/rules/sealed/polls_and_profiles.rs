@@ -4,7 +4,8 @@ use super::client::{Device, den};
 use crate::rules::polls::{lift, listed, tagged};
 use crate::rules::profiles::{named, profiles};
 use crate::rules::town::{Town, person, refused};
-use outvote_chat::{ChatAnswer, ChatQuestion, Vote};
+use outvote_chat::sealed::FROM_NOW_ON;
+use outvote_chat::{Access, ChatAnswer, ChatQuestion, Content, Vote};
 use outvote_types::{PublicKey, WallTime};
 
 fn post(town: &mut Town, device: &Device, tag: PublicKey, plain: &[u8]) -> Result<u64, String> {
@@ -32,6 +33,38 @@ fn replicas_list_and_protect_encrypted_votes_whose_size_reveals_no_choice() {
     let (_, votes, ..) = listed(&town, 1, ("den", index), 0).unwrap();
     assert_eq!(votes.iter().map(|vote| vote.content.len()).collect::<Vec<_>>(), [277; 3]);
     assert_eq!(refused(town.hide(&person(1), "den", votes[0].index)), "poll-is-final");
+}
+
+// G77
+#[test]
+fn an_encrypted_vote_needs_its_polls_key_however_old_that_is() {
+    let (mut town, [mut ada, ben, _]) = den();
+    let poll = lift(0);
+    let index = post(&mut town, &ada, poll.tag(), &poll.encode(WallTime(1), [9; 16])).unwrap();
+    let vote = Vote { poll: index, choice: Some(0) };
+    let with_polls_key = ada.clone();
+    ada.admit(&mut town, &ben, FROM_NOW_ON).unwrap();
+    town.leave(&person(2), "den").unwrap();
+    ada.rotate(&mut town).unwrap();
+    assert_eq!(refused(post(&mut town, &ada, vote.tag(), &vote.encode())), "bad-vote");
+    post(&mut town, &with_polls_key, vote.tag(), &vote.encode()).unwrap();
+    // The old key is good for nothing else.
+    let message = Content::text("hello").encode();
+    assert_eq!(refused(post(&mut town, &with_polls_key, vote.tag(), &message)), "key-outdated");
+}
+
+// G77
+#[test]
+fn a_poll_from_before_its_rooms_encryption_takes_no_encrypted_vote() {
+    let mut town = Town::new();
+    let mut ada = Device::first(&person(1), "den");
+    ada.wake(&mut town).unwrap();
+    town.create(&person(1), "den", Access::InviteOnly).unwrap();
+    let poll = lift(0);
+    town.act(&person(1), &tagged("den", &[poll.tag()], poll.encode(WallTime(1), [9; 16]))).unwrap();
+    ada.rotate(&mut town).unwrap();
+    let vote = Vote { poll: 0, choice: Some(0) };
+    assert_eq!(refused(post(&mut town, &ada, vote.tag(), &vote.encode())), "bad-vote");
 }
 
 // G36, G83
