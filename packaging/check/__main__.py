@@ -198,7 +198,10 @@ def compose(directory: Path) -> None:
                 network.start(*container(name, services[name].get("command", config["Cmd"])))
             wait_for_cluster(outvote, replicas[0])
             for name in replicas:
-                check_published_port(network, name, services[name]["ports"][0])
+                mapping = services[name]["ports"][0]
+                check_published_port(network, name, mapping)
+                address = f"http://{mapping.rsplit(':', 1)[0]}/#"
+                require(address in outvote(name, "chat", "owner-link"), f"{name} has no link to {address}")
             outvote(replicas[0], "chat", "register", "ada")
             send_and_read(outvote, replicas[0], replicas[3], "Hello from a container")
             for name in replicas:
@@ -216,7 +219,7 @@ def check_published_port(network: Network, name: str, mapping: str) -> None:
     require(
         b"<script" in without_proxy.open(request, timeout=60).read(), f"{name} does not serve the web app"
     )
-    wait_until(f"{name} logs a link to {published}", lambda: f"http://{published}/#" in network.log(name))
+    require("/#" not in network.log(name), f"the log of {name} contains a link")
 
 
 def main() -> None:

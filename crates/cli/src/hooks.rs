@@ -6,6 +6,7 @@ use outvote::committee::Member;
 use outvote::replica::Network;
 use outvote::{Application, Node, NodeDir, NodeHandle};
 use outvote_chat::terminal::escape_name;
+use outvote_crypto::shell::shell_word;
 use outvote_node::ReplicaFile;
 use outvote_operator::commands::Commands;
 use outvote_operator::common::address::{addresses_for_link, anchor_for_link};
@@ -73,27 +74,26 @@ impl Hooks for AppOption {
     ) -> InvitationFuture<'a> {
         Box::pin(async move {
             App::of_home(handle.home(), self.app).ok().filter(|app| *app == App::Chat)?;
-            let (invitation, file) = (outvote_chat::owner_link(handle).await?, handle.committee());
+            let invitation = outvote_chat::owner_link(handle).await?;
+            let file = handle.committee();
             let replicas = addresses_for_link(file, Some(own.consensus_key));
-            let link = |url: String| invitation.link_with_hints(&url, "", &replicas, &anchor_for_link(file));
-            let public = outvote_chat::public_url(network, file.address(handle.me()).unwrap_or_default());
-            let (local, public) = (link(local_url(network.http)), public.map(link));
             // A browser stores a user's key per address, so the owner should start at the public
             // one.
-            let place = if public.is_none() && is_local(&local) { " on this machine" } else { "" };
-            let message = format!(
-                "To join the chat as this replica's owner, open this link{place} once most replicas are running. It works only \
-                 once, so keep it private:\n  {}",
-                public.as_ref().unwrap_or(&local)
-            );
-            Some(Invitation { local, public, message })
+            let public = outvote_chat::public_url(network, file.address(handle.me()).unwrap_or_default());
+            let url = public.unwrap_or_else(|| local_url(network.http));
+            let link = invitation.link_with_hints(&url, "", &replicas, &anchor_for_link(file));
+            let place = if is_local(&link) { " on this machine" } else { "" };
+            Some(Invitation {
+                secret: format!(
+                    "To join the chat as this replica's owner, open this link{place} once most replicas are running. \
+                     It works only once, so keep it private:\n  {link}"
+                ),
+                advice: format!(
+                    "To join the chat as this replica's owner, get your link with `outvote chat owner-link --home {}`.",
+                    shell_word(handle.home())
+                ),
+            })
         })
-    }
-
-    fn restore_advice(&self, home: &Path) -> Option<String> {
-        let advice = "If a chat user of the lost machine is missing here, `outvote chat recover` gets that \
-            account back with its recovery code. Pass it the same --home, once the cluster is running.";
-        App::of_home(home, self.app).is_ok_and(|app| app == App::Chat).then(|| advice.into())
     }
 
     fn removal_warning(&self) -> Option<String> {

@@ -179,8 +179,8 @@ impl Application for Chat {
         Logic::versioned()
     }
 
-    /// Clients follow the blocks, so the chat conceals single operations, and checks each query.
-    fn is_private(&self) -> bool {
+    /// Anybody may follow the demo's blocks, in which the chat conceals single operations.
+    fn is_private_in_demo(&self) -> bool {
         false
     }
 

@@ -3,12 +3,13 @@
 //! one.
 
 use super::answers::with_slot;
-use super::extract::{Segment, key};
+use super::authorization::ReadAuthorizer;
 use super::gateway::Gateway;
+use super::nonce_access::{self, ReadableSession};
 use axum::Json;
-use axum::extract::State;
+use axum::extract::{FromRef, State};
 use futures_util::future::join_all;
-use outvote_node::schema::{self, count, hexadecimal, list, object, text};
+use outvote_node::schema::{count, hexadecimal, list, object, text};
 use outvote_node::{ApiError, AppRoutes, Attestation, Route, Subject};
 use outvote_types::news::PendingChange;
 use outvote_types::{ReplicaId, encode};
@@ -28,22 +29,34 @@ const REPORT_BYTES_MAX: usize = 8 << 10;
 /// How many requests may wait for other replicas at once (B1).
 const IN_FLIGHT_MAX: usize = 32;
 
-pub(super) fn routes(gateway: &Gateway) -> AppRoutes {
+pub(super) fn routes(gateway: &Gateway, authorizer: &ReadAuthorizer) -> AppRoutes {
     let places = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
     AppRoutes::new()
         .get("/api/v1/profiles", about_profiles(), profiles)
         .get("/api/v1/nonces/{key}", about_nonces(), nonces)
         .get("/api/v1/changes", about_changes(), changes)
-        .with_state(Collector { gateway: gateway.clone(), places, profiles: Arc::default() })
+        .with_state(Collector {
+            gateway: gateway.clone(),
+            authorizer: authorizer.clone(),
+            places,
+            profiles: Arc::default(),
+        })
 }
 
 #[derive(Clone)]
 struct Collector {
     gateway: Gateway,
+    authorizer: ReadAuthorizer,
     places: Arc<Semaphore>,
     /// The latest profile of each replica, by key. It is still served while that replica is
     /// offline.
     profiles: Arc<Mutex<BTreeMap<String, Attestation>>>,
+}
+
+impl FromRef<Collector> for ReadAuthorizer {
+    fn from_ref(collector: &Collector) -> Self {
+        collector.authorizer.clone()
+    }
 }
 
 impl Collector {
@@ -51,7 +64,11 @@ impl Collector {
     async fn collect(&self, subject: Subject) -> Result<Vec<Attestation>, ApiError> {
         let gateway = self.gateway.clone();
         with_slot(&self.places, async move {
-            let (client, handle) = (gateway.request_client().await?, gateway.handle());
+            let handle = gateway.handle();
+            let client = match subject {
+                Subject::NextNonce(_) if handle.is_private() => gateway.member_client().await?,
+                _ => gateway.request_client().await?,
+            };
             let (client, name) = (&client, &subject.report_name());
             let committee = &handle.committee().committee;
             let online =
@@ -102,12 +119,15 @@ async fn profiles(State(collector): State<Collector>) -> Result<Json<Value>, Api
 fn about_nonces() -> Route {
     let about =
         "The next nonce of a session according to each member that responds, signed as in /api/v1/profiles";
-    Route::new(about, attestations()).path_of("key", "the session's public key", schema::key())
+    nonce_access::described(Route::new(about, attestations()))
 }
 
 /// `GET /api/v1/nonces/{key}`
-async fn nonces(State(collector): State<Collector>, Segment(text): Segment) -> Result<Json<Value>, ApiError> {
-    Ok(Json(json!({"attestations": collector.collect(Subject::NextNonce(key(&text)?)).await?})))
+async fn nonces(
+    State(collector): State<Collector>,
+    ReadableSession(session): ReadableSession,
+) -> Result<Json<Value>, ApiError> {
+    Ok(Json(json!({"attestations": collector.collect(Subject::NextNonce(session)).await?})))
 }
 
 fn about_changes() -> Route {

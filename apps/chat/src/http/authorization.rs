@@ -2,14 +2,17 @@
 //!
 //! The chat's rules authorise each query by its signature, but the unsigned routes and the event
 //! streams have no signature per query. For those, this replica signs the query itself, and passes
-//! the response only to callers who have authenticated.
+//! the response only to callers who have authenticated and may read its room.
 
-use super::error::{ask_bytes, stopping};
+use super::changes::person_of;
+use super::error::{ask_bytes, no_such_room, stopping};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use axum::http::{StatusCode, header};
+use axum::http::{HeaderMap, StatusCode, header};
+use outvote_chat_core::readers::{is_lobby_member, may_read};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, Registration};
 use outvote_crypto::KeyPair;
+use outvote_ledger::StateReader;
 use outvote_node::ReplicaFile;
 use outvote_node::{ApiError, NodeHandle};
 use outvote_types::{Digest, PublicKey, Sequence};
@@ -48,15 +51,21 @@ pub(super) async fn is_by_invitation(handle: &NodeHandle) -> bool {
 pub(crate) struct LocalReader {
     pub(super) handle: NodeHandle,
     /// True if the replica signs the queries. The responses must then be passed only to
-    /// authenticated users.
+    /// users who may read them.
     pub(super) signs_queries: bool,
+    /// The user to whose rooms the responses are limited.
+    user: Option<PublicKey>,
 }
 
 impl LocalReader {
-    /// Creates a querier with the replica's own access, which covers all data that every user of
-    /// the chat may read.
+    /// Creates a reader with the replica's own access, which covers all public rooms.
     pub(super) async fn of(handle: &NodeHandle) -> Self {
-        Self { handle: handle.clone(), signs_queries: is_by_invitation(handle).await }
+        Self { handle: handle.clone(), signs_queries: is_by_invitation(handle).await, user: None }
+    }
+
+    /// Like `of`, but signs its queries in the demo too.
+    pub(super) fn signing(handle: &NodeHandle) -> Self {
+        Self { handle: handle.clone(), signs_queries: true, user: None }
     }
 
     /// Encodes a query, adding the replica's signature if `signs_queries` is set.
@@ -80,8 +89,47 @@ impl LocalReader {
     }
 
     pub(super) async fn ask(&self, query: &ChatQuestion) -> Result<ChatAnswer, ApiError> {
-        ask_bytes(&self.handle, self.bytes(query)?).await.map(|(_, answer)| answer)
+        let answer = ask_bytes(&self.handle, self.bytes(query)?).await.map(|(_, answer)| answer);
+        let Some(user) = self.user else { return answer };
+        let query = query.clone();
+        let limiting = self.handle.read_state(move |state| limited_to(&user, &query, answer, state));
+        limiting.await.ok_or_else(stopping)?
     }
+}
+
+/// G34: reduces the response to a query that the replica has signed to what this user may read.
+fn limited_to(
+    user: &PublicKey,
+    query: &ChatQuestion,
+    answer: Result<ChatAnswer, ApiError>,
+    state: &StateReader<'_>,
+) -> Result<ChatAnswer, ApiError> {
+    match query {
+        ChatQuestion::Identity { .. } | ChatQuestion::IdentityByName { .. } => answer,
+        ChatQuestion::Room { room }
+        | ChatQuestion::Members { room, .. }
+        | ChatQuestion::History { room, .. }
+        | ChatQuestion::Entries { room, .. } => {
+            if may_read(user, room, state) {
+                answer
+            } else {
+                Err(no_such_room())
+            }
+        }
+        ChatQuestion::Rooms { .. } if is_lobby_member(user, state) => {
+            let mut answer = answer?;
+            if let ChatAnswer::Rooms { rooms, .. } = &mut answer {
+                rooms.retain(|listed| may_read(user, &listed.room, state));
+            }
+            Ok(answer)
+        }
+        _ => Err(access_denied("only the lobby's members may list the public rooms")),
+    }
+}
+
+/// Returns the error for a caller who has not proven the right to use a route.
+pub(super) fn access_denied(message: &'static str) -> ApiError {
+    ApiError::new(StatusCode::FORBIDDEN, "invitation-needed", message, ACCESS_HINT)
 }
 
 /// The state with which the unsigned routes authenticate their callers.
@@ -107,6 +155,21 @@ impl ReadAuthorizer {
         });
         Self { handle: handle.clone(), token: token.map(|token| Digest::of(token.as_bytes())) }
     }
+
+    pub(super) const fn handle(&self) -> &NodeHandle {
+        &self.handle
+    }
+
+    /// Returns true if the request carries this replica's token.
+    pub(super) fn is_operator(&self, headers: &HeaderMap) -> bool {
+        bearer(headers).is_some_and(|credentials| self.token == Some(Digest::of(credentials.as_bytes())))
+    }
+}
+
+/// Returns the credentials in an `Authorization: Bearer` header.
+fn bearer(headers: &HeaderMap) -> Option<&str> {
+    let (scheme, credentials) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| credentials.trim())
 }
 
 /// Reads the bearer token from a file, and generates the file first if it does not exist.
@@ -130,20 +193,18 @@ impl FromRequestParts<ReadAuthorizer> for LocalReader {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, authorizer: &ReadAuthorizer) -> Result<Self, ApiError> {
-        let authorization = parts.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let credentials = authorization.and_then(|authorization| authorization.split_once(' '));
-        let credentials = credentials.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
-        let Some((_, credentials)) = credentials else {
-            return Ok(Self { handle: authorizer.handle.clone(), signs_queries: false });
+        let handle = &authorizer.handle;
+        let Some(credentials) = bearer(&parts.headers) else {
+            return Ok(Self { handle: handle.clone(), signs_queries: false, user: None });
         };
-        let (local_reader, credentials) = (Self::of(&authorizer.handle).await, credentials.trim());
-        if local_reader.signs_queries && authorizer.token != Some(Digest::of(credentials.as_bytes())) {
+        let mut local_reader = Self::of(handle).await;
+        if local_reader.signs_queries && !authorizer.is_operator(&parts.headers) {
             let is_query = |bytes: &Vec<u8>| ChatQuestion::decode(bytes).is_ok();
             let query = hex::decode(credentials).ok().filter(is_query).ok_or_else(|| {
-                let message = "the bearer token is neither this replica's token nor a signed query";
-                ApiError::new(StatusCode::FORBIDDEN, "invitation-needed", message, ACCESS_HINT)
+                access_denied("the bearer token is neither this replica's token nor a signed query")
             })?;
-            reader_of(&authorizer.handle, query).await?;
+            let (device, _) = reader_of(handle, query).await?;
+            local_reader.user = Some(person_of(handle, device).await);
         }
         Ok(local_reader)
     }

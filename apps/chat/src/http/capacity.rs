@@ -44,7 +44,7 @@ async fn keep_published(handle: &NodeHandle, session: &Arc<KeyPair>) {
 /// Returns the capacity that the chat has for this replica, if the chat supports blobs and this
 /// replica is in the committee.
 async fn published(handle: &NodeHandle) -> Option<u64> {
-    let replica = LocalReader { handle: handle.clone(), signs_queries: true };
+    let replica = LocalReader::signing(handle);
     match replica.ask(&ChatQuestion::Storage {}).await {
         Ok(ChatAnswer::Storage { capacities, .. }) => capacities.get(usize::from(handle.place()?.0)).copied(),
         _ => None,

@@ -58,7 +58,7 @@ pub(super) struct Changes {
 
 impl Changes {
     pub(super) fn new(handle: &NodeHandle) -> Self {
-        let machine = LocalReader { handle: handle.clone(), signs_queries: true };
+        let machine = LocalReader::signing(handle);
         Self { machine, operations: AppliedOperations::default() }
     }
 
@@ -157,7 +157,7 @@ impl Changes {
 
 /// Returns the user to whom a device key belongs, or the key itself if that is unknown.
 pub(super) async fn person_of(handle: &NodeHandle, key: PublicKey) -> PublicKey {
-    let machine = LocalReader { handle: handle.clone(), signs_queries: true };
+    let machine = LocalReader::signing(handle);
     match machine.ask(&ChatQuestion::UsersOfKeys { keys: BoundedVec::truncated(vec![key]) }).await {
         Ok(ChatAnswer::UsersOfKeys { people }) => people.first().copied().flatten().unwrap_or(key),
         // Older rules versions have no devices, so the key is the user.

@@ -111,6 +111,12 @@ fn from_chat(error: ChatError) -> ApiError {
     }
 }
 
+/// Returns the error for a room that does not exist or that the caller may not read.
+pub(super) fn no_such_room() -> ApiError {
+    let message = "this room does not exist, or you may not read it".into();
+    from_chat(ChatError::Refused { code: "no-such-room".into(), message })
+}
+
 /// Returns the error for a response of the wrong kind. It cannot occur unless one process runs two
 /// versions of the chat.
 pub(crate) fn unexpected() -> ApiError {

@@ -1,9 +1,9 @@
 //! `GET /api/v1/events`: server-sent events.
 
-use super::authorization::{is_by_invitation, reader_of};
+use super::authorization::reader_of;
 use super::changes::person_of;
 use super::extract::QueryString;
-use super::feed::{Feed, Listener, Notification, event, evidence_events, status_event};
+use super::feed::{Feed, Listener, Notification, ROOMS_KNOWN_MAX, event, evidence_events, status_event};
 use super::stream_timers::StreamTimers;
 use crate::marks::NewMark;
 use axum::body::{Body, Bytes};
@@ -11,15 +11,20 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
-use outvote_chat_core::readers::shares_reading;
+use outvote_chat_core::readers::{may_read, shares_reading};
 pub(super) use outvote_gateway::listener_slots::{Caller, UNBUFFERED, address_of};
 use outvote_node::{ApiError, NodeHandle, Report, Route};
 use outvote_types::PublicKey;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
+
+/// How long a stream remembers that its user may not read a room. A ban can end without a block.
+const DENIED_FOR: Duration = Duration::from_secs(5);
 
 /// The URL parameters of the event stream.
 #[derive(Deserialize)]
@@ -130,31 +135,34 @@ impl StreamState {
                 if self.pace.takes_statements() {
                     return Some((Ok(event), self));
                 }
-            } else if let Notification::Mark(new) = notification {
-                // A mark needs no status statements, so it leaves an idle stream idle.
-                if self.reader.as_ref().is_some_and(|reader| reader.may_see(&new, self.pace.is_idle())) {
-                    let mark = json!({"mark": hex::encode(new.record.signed())});
-                    return Some((Ok(event("mark", &mark.to_string()).into()), self));
-                }
-            } else if let Some(events) = self.events_of(notification) {
-                self.pace.on_event();
-                return Some((Ok(events), self));
+                continue;
             }
+            // A mark needs no status statements, so it leaves an idle stream idle.
+            let is_activity = !matches!(notification, Notification::Mark(_));
+            let room = notification.room();
+            let Some(events) = self.events_of(notification) else { continue };
+            if let (Some(room), Some(reader)) = (room, &mut self.reader)
+                && !reader.may_read(&self.handle, room).await
+            {
+                continue;
+            }
+            if is_activity {
+                self.pace.on_event();
+            }
+            return Some((Ok(events), self));
         }
     }
 
-    /// Returns the events that this listener may receive for a notification, and updates the
-    /// listener's set of rooms.
+    /// Returns the events that concern this listener, and updates the listener's set of rooms.
     fn events_of(&mut self, notification: Notification) -> Option<Bytes> {
         let room = match (notification, &mut self.reader) {
-            (Notification::Events(events), _)
-            | (Notification::Lines(events), Some(Reader { is_invited: true, .. })) => {
+            (Notification::Events(events), _) | (Notification::Messages { events, .. }, Some(_)) => {
                 return Some(events);
             }
-            (Notification::Unconfirmed(hint), Some(reader))
-                if hint.is_public || reader.rooms.contains(&*hint.room) =>
-            {
-                return Some(event("unconfirmed", "1").into());
+            (Notification::Unconfirmed(_), Some(_)) => return Some(event("unconfirmed", "1").into()),
+            (Notification::Mark(new), Some(reader)) if reader.may_see(&new, self.pace.is_idle()) => {
+                let mark = json!({"mark": hex::encode(new.record.signed())});
+                return Some(event("mark", &mark.to_string()).into());
             }
             (Notification::Profile(_), Some(_)) => {
                 let hint = json!({"sequence": self.handle.last_executed().borrow().0});
@@ -162,6 +170,8 @@ impl StreamState {
             }
             (Notification::Closed(room), Some(reader)) if reader.rooms.contains(&*room) => room,
             (Notification::Membership { room, person, is_in }, Some(reader)) if reader.person == person => {
+                // The lobby's membership decides about every public room.
+                reader.access.clear();
                 if is_in {
                     reader.rooms.insert(room.to_string());
                 } else {
@@ -182,19 +192,48 @@ struct Reader {
     query: Vec<u8>,
     person: PublicKey,
     rooms: BTreeSet<String>,
-    /// G34: true if the query was accepted by a chat that requires an invitation, which proves that
-    /// the listener is a registered user.
-    is_invited: bool,
+    /// The rooms that were looked up since the user last joined or left one.
+    access: BTreeMap<Arc<str>, RoomAccess>,
     /// U32: false if the listener has switched read marks off.
     sees_marks: bool,
 }
 
+enum RoomAccess {
+    Allowed,
+    DeniedAt(Instant),
+}
+
 impl Reader {
     async fn of(handle: &NodeHandle, query: Vec<u8>) -> Result<Self, ApiError> {
-        let is_invited = is_by_invitation(handle).await;
         let (key, rooms) = reader_of(handle, query.clone()).await?;
         let person = person_of(handle, key).await;
-        Ok(Self { query, person, rooms, is_invited, sees_marks: sees_marks(handle, person).await })
+        Ok(Self {
+            query,
+            person,
+            rooms,
+            access: BTreeMap::new(),
+            sees_marks: sees_marks(handle, person).await,
+        })
+    }
+
+    /// G34: returns true if the listener's user may read the room.
+    async fn may_read(&mut self, handle: &NodeHandle, room: Arc<str>) -> bool {
+        match self.access.get(&room) {
+            Some(RoomAccess::Allowed) => return true,
+            Some(RoomAccess::DeniedAt(time)) if time.elapsed() < DENIED_FOR => return false,
+            _ => {}
+        }
+        let person = self.person;
+        let name = Arc::clone(&room);
+        let Some(is_allowed) = handle.read_state(move |state| may_read(&person, &name, state)).await else {
+            return false;
+        };
+        if self.access.len() >= ROOMS_KNOWN_MAX {
+            self.access.clear();
+        }
+        let access = if is_allowed { RoomAccess::Allowed } else { RoomAccess::DeniedAt(Instant::now()) };
+        self.access.insert(room, access);
+        is_allowed
     }
 
     /// U32: returns true if this listener gets the mark. A hidden tab needs only its user's own.

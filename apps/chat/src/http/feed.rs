@@ -44,8 +44,8 @@ pub(super) const ROOMS_KNOWN_MAX: usize = 4096;
 pub(crate) enum Notification {
     /// Serialised events for all listeners.
     Events(Bytes),
-    /// Serialised events for authenticated users only, in a chat that requires an invitation.
-    Lines(Bytes),
+    /// Serialised events for the readers of a public room, in a chat that requires an invitation.
+    Messages { room: Arc<str>, events: Bytes },
     /// The event with the replicas' signed status statements, which idle listeners mostly skip.
     Statements(Bytes),
     /// Listeners must authenticate again, because a device list or the rules version may have
@@ -66,10 +66,32 @@ pub(crate) enum Notification {
 }
 
 impl Notification {
-    /// Wraps the events of a public room. They are restricted to authenticated listeners if reading
-    /// them needed the replica's signature.
-    pub(super) fn of_room(events: String, local_reader: &LocalReader) -> Self {
-        if local_reader.signs_queries { Self::Lines(events.into()) } else { Self::Events(events.into()) }
+    /// Wraps the events of a public room. They are restricted to its readers if reading them needed
+    /// the replica's signature.
+    pub(super) fn of_room(room: &str, events: String, local_reader: &LocalReader) -> Self {
+        Self::of_events(local_reader.signs_queries.then(|| room.into()), events.into())
+    }
+
+    fn of_events(room: Option<Arc<str>>, events: Bytes) -> Self {
+        match room {
+            Some(room) => Self::Messages { room, events },
+            None => Self::Events(events),
+        }
+    }
+
+    /// Returns the room that a listener must be able to read in order to learn of this.
+    pub(super) fn room(&self) -> Option<Arc<str>> {
+        match self {
+            Self::Messages { room, .. } | Self::Closed(room) => Some(Arc::clone(room)),
+            Self::Unconfirmed(hint) => Some(Arc::clone(&hint.room)),
+            Self::Mark(new) => Some(new.record.mark.room.as_str().into()),
+            Self::Events(_)
+            | Self::Statements(_)
+            | Self::Reauthenticate
+            | Self::Profile(_)
+            | Self::Membership { .. }
+            | Self::Nothing => None,
+        }
     }
 }
 
@@ -92,8 +114,8 @@ pub(super) async fn forward(
         let (mut next, mut batch) = (Some(first), EventBatch::default());
         while let Some(notification) = next {
             match notification {
-                Notification::Events(more) => batch.add(false, &more, &listeners),
-                Notification::Lines(more) => batch.add(true, &more, &listeners),
+                Notification::Events(more) => batch.add(None, &more, &listeners),
+                Notification::Messages { room, events } => batch.add(Some(room), &events, &listeners),
                 other => {
                     batch.send(&listeners);
                     // Sending fails only if there are no listeners, which is fine.
@@ -110,15 +132,16 @@ pub(super) async fn forward(
 #[derive(Default)]
 struct EventBatch {
     events: Vec<u8>,
-    are_lines: bool,
+    /// The room whose readers get the events, unless they are for everybody.
+    room: Option<Arc<str>>,
 }
 
 impl EventBatch {
-    fn add(&mut self, are_lines: bool, more: &[u8], listeners: &broadcast::Sender<Notification>) {
-        if are_lines != self.are_lines || self.events.len() >= EVENT_BYTES {
+    fn add(&mut self, room: Option<Arc<str>>, more: &[u8], listeners: &broadcast::Sender<Notification>) {
+        if room != self.room || self.events.len() >= EVENT_BYTES {
             self.send(listeners);
         }
-        self.are_lines = are_lines;
+        self.room = room;
         self.events.extend_from_slice(more);
     }
 
@@ -129,11 +152,7 @@ impl EventBatch {
         }
         let places = self.events.len() / EVENT_BYTES;
         let events = std::mem::take(&mut self.events).into();
-        let _ = listeners.send(if self.are_lines {
-            Notification::Lines(events)
-        } else {
-            Notification::Events(events)
-        });
+        let _ = listeners.send(Notification::of_events(self.room.clone(), events));
         for _ in 0..places {
             let _ = listeners.send(Notification::Nothing);
         }
@@ -284,7 +303,8 @@ impl Posts {
             };
             for message in messages.iter().filter(|message| known.is_some() || message.is_note()) {
                 if let Ok(json) = serde_json::to_string(message) {
-                    self.broadcast(Notification::of_room(event("message", &json), &local_reader)).await;
+                    self.broadcast(Notification::of_room(&room, event("message", &json), &local_reader))
+                        .await;
                 }
             }
             let read = messages.last().map(|message| message.index + 1);

@@ -7,7 +7,7 @@
 //! therefore whether it has missed anything.
 //!
 //! In a chat that requires an invitation, this replica signs the `Entries` query, and only
-//! listeners who authenticated with their own signed query receive the entries.
+//! listeners who authenticated with their own signed query, and may read the room, receive it.
 
 use super::authorization::LocalReader;
 use super::changes::{Changed, Changes, Written};
@@ -306,7 +306,7 @@ impl Rooms {
         if next < end {
             events += &event("room", &hint(&room, sequence).to_string());
         }
-        self.audience.broadcast(Notification::of_room(events, &local_reader)).await;
+        self.audience.broadcast(Notification::of_room(&room, events, &local_reader)).await;
         (room, Some(next))
     }
 

@@ -9,6 +9,7 @@
 
 mod authorization;
 mod error;
+mod nonce_access;
 
 mod ask;
 mod invitations;
@@ -84,7 +85,8 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
     let waiting = Unconfirmed::start(handle, timeout, forwarded.requests);
     let read_marks = Marks::start(handle, forwarded.marks);
     let live = live::Live::start(&feed, &gateway, &statements, waiting.hints(), read_marks.new_marks());
-    store_messages::start(&waiting, &read_marks);
+    store_messages::start(&gateway, &waiting, &read_marks);
+    let authorizer = authorization::ReadAuthorizer::new(handle);
     upgrade::start(handle);
     capacity::start(handle);
     let signed = AppRoutes::new()
@@ -95,7 +97,7 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
         .with_state(statements)
         .get("/api/v1/live", live::about(), live::live)
         .with_state(live)
-        .merge(attested::routes(&gateway))
+        .merge(attested::routes(&gateway, &authorizer))
         .merge(unconfirmed::routes(&waiting))
         .merge(marks::routes(&read_marks));
     let asking = AppRoutes::new()
@@ -108,7 +110,7 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
         .post("/api/v1/start-over", demo_reset::about(), demo_reset::reset)
         .post("/api/v1/keep-chat", demo_reset::about_keep(), demo_reset::keep)
         .with_state(handle.clone());
-    let reading = local_view::routes(handle);
+    let reading = local_view::routes(authorizer);
     let acting = AppRoutes::new()
         .post("/api/v1/submit", requests::about_submit(), requests::submit)
         .post("/api/v1/traitor", traitor::about(handle), traitor::traitor)
@@ -125,9 +127,8 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
                 .with_state(handle.clone()),
         )
     };
-    let proofs = AppRoutes::new()
-        .get("/api/v1/receipts", receipts::about(), receipts::receipt)
-        .with_state((gateway, handle.clone()));
+    let proofs =
+        AppRoutes::new().get("/api/v1/receipts", receipts::about(), receipts::receipt).with_state(gateway);
     let events = AppRoutes::new().get("/api/v1/events", events::about(), events::events).with_state(feed);
     let page = AppRoutes::new().get("/", page::about(), page::page);
     asking.merge(reading).merge(signed).merge(acting).merge(proofs).merge(events).merge(page).map(|router| {

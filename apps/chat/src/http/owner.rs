@@ -15,11 +15,6 @@ use std::time::Duration;
 /// time.
 const RETRY_AFTER: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(10)];
 
-fn own(handle: &NodeHandle) -> Option<Invitation> {
-    let keys = NodeDir::new(handle.home()).keys().ok()?;
-    Some(Invitation::of_machine(handle.committee().committee.cluster_id(), &keys.consensus))
-}
-
 async fn state_of(link: &KeyPair, handle: &NodeHandle) -> Option<InvitationState> {
     match ask(handle, &ChatQuestion::Ticket { key: link.public_key() }).await {
         Ok(ChatAnswer::Ticket { ticket }) => Some(ticket.state),
@@ -28,12 +23,23 @@ async fn state_of(link: &KeyPair, handle: &NodeHandle) -> Option<InvitationState
 }
 
 /// Returns the invitation link for this replica's owner. Returns `None` in the demo, or if this
-/// replica knows that the link has been used. The link works only once its registration is
-/// committed, which requires a quorum.
+/// replica knows that it has an owner. The link works only once its registration is committed,
+/// which requires a quorum.
 pub async fn owner_link(handle: &NodeHandle) -> Option<Invitation> {
-    let link = own(handle).filter(|_| !handle.committee().committee.demo)?;
-    let is_used = state_of(&link.ticket, handle).await == Some(InvitationState::UsedUp);
-    (!is_used).then_some(link)
+    let committee = &handle.committee().committee;
+    if committee.demo {
+        return None;
+    }
+    let key = NodeDir::new(handle.home()).keys().ok()?.consensus;
+    for number in 0..u32::MAX {
+        let link = Invitation::nth_of_machine(committee.cluster_id(), &key, number);
+        match state_of(&link.ticket, handle).await {
+            Some(InvitationState::UsedUp) => return None,
+            Some(InvitationState::Withdrawn) => {}
+            _ => return Some(link),
+        }
+    }
+    None
 }
 
 /// G32: signs the owner link and submits it until the chat has registered it. Also returns if the

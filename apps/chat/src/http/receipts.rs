@@ -1,20 +1,22 @@
-//! The route that returns a receipt by block and position. A receipt contains the message, so only
-//! users who may read the room can fetch it.
+//! Serves the receipts of messages. A receipt contains its message, so only users who may read the
+//! room can fetch it.
 
 use super::authorization::{LocalReader, is_by_invitation};
+use super::changes::person_of;
 use super::error::{ask, ask_bytes, from_client};
 use super::extract::{QueryString, optional_key};
 use super::gateway::Gateway;
 use super::local_view::READER;
 use axum::extract::State;
 use axum::http::StatusCode;
-use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, is_personal};
+use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, EntryView, is_personal};
 use outvote_client::{ClientError, Receipt};
 use outvote_gateway::submission::{RECEIPT_TIMEOUT, receipt_schema};
 use outvote_node::schema::{key, up_to};
 use outvote_node::{ApiError, NodeHandle, Route};
-use outvote_types::{PublicKey, Sequence};
+use outvote_types::{Digest, PublicKey, Sequence};
 use serde::Deserialize;
+use serde_json::{Value, json};
 use std::time::Duration;
 
 const QUERY_DOC: &str = "a signed query, in hexadecimal, for entries that include the message; required \
@@ -49,21 +51,23 @@ pub(crate) struct ReceiptQuery {
 
 /// `GET /api/v1/receipts?sequence=S&position=P`
 pub(crate) async fn receipt(
-    State((gateway, handle)): State<(Gateway, NodeHandle)>,
+    State(gateway): State<Gateway>,
     QueryString(query): QueryString<ReceiptQuery>,
 ) -> Result<axum::Json<Receipt>, ApiError> {
+    let handle = gateway.handle();
     let reader = optional_key(query.reader.as_deref())?;
     let sequence = Sequence(query.sequence);
-    let payloads = match &query.question {
-        Some(signed_query) => {
-            visible_to_caller(&handle, super::ask::bytes(signed_query)?, (sequence, query.position)).await?
+    let mut payloads = Vec::new();
+    if let Some(signed_query) = &query.question {
+        let (room, entries) = entries_of(handle, super::ask::bytes(signed_query)?).await?;
+        let is_wanted = |entry: &&EntryView| (entry.sequence, entry.position) == (sequence.0, query.position);
+        if let Some(entry) = entries.iter().find(is_wanted) {
+            payloads = payloads_of(handle, &room, entry).await;
         }
-        None => Vec::new(),
-    };
-    let is_proven = !payloads.is_empty();
+    }
     // G34: require authentication even for public rooms, because blocks from before rules version 5
     // do not conceal their messages.
-    let is_public = !is_by_invitation(&handle).await;
+    let is_public = !is_by_invitation(handle).await;
     if !is_public && query.question.is_none() {
         let hint = "add `question`, a signed query for entries that include the message";
         let message = "only users of this chat may fetch receipts";
@@ -75,28 +79,23 @@ pub(crate) async fn receipt(
                 committee's file";
         return Err(ApiError::new(StatusCode::NOT_FOUND, "earlier-committee", message, hint));
     };
-    let client = gateway.client().await?;
-    let asking = client.receipt_at_with_payloads(block, query.position, payloads);
-    // If this replica has executed the block, a missing receipt will not appear later, so use the
-    // shorter timeout.
-    let me = handle.report().replicas.into_iter().find(|replica| replica.id == handle.me().0);
-    let is_executed = me.is_some_and(|me| me.executed >= block.0);
-    let time_limit = gateway.timeout_or(if is_executed { EXECUTION_TIMEOUT } else { RECEIPT_TIMEOUT });
-    let receipt = match tokio::time::timeout(time_limit, asking).await {
-        Ok(Ok(receipt)) => Some(receipt),
-        Err(_) | Ok(Err(ClientError::Deadline)) => None,
-        Ok(Err(ClientError::StreamGone { .. })) => {
+    // A private chat's replicas show this one every payload, including that of a deleted message.
+    let is_proven = |receipt: &Receipt| {
+        payloads.contains(&receipt.operation.payload.0) || !handle.is_private() && !payloads.is_empty()
+    };
+    match look_up(&gateway, block, query.position, payloads.clone()).await? {
+        Lookup::Found(receipt) => {
+            if is_proven(&receipt) || is_public && is_for(reader, &receipt, handle).await? {
+                return Ok(axum::Json(*receipt));
+            }
+        }
+        Lookup::Forgotten { .. } => {
             let message =
                 format!("the replicas no longer store block {sequence}, so they cannot issue its receipts");
             let hint = "a receipt that was saved earlier is still valid";
             return Err(ApiError::new(StatusCode::GONE, "receipt-forgotten", message, hint));
         }
-        Ok(Err(error)) => return Err(from_client(&error)),
-    };
-    if let Some(receipt) = receipt
-        && (is_proven || is_public && is_for(reader, &receipt, &handle).await?)
-    {
-        return Ok(axum::Json(receipt));
+        Lookup::Missing => {}
     }
     // Return the same error for a missing receipt as for one that the caller may not see.
     let message = format!("there is no receipt for position {} of block {}", query.position, query.sequence);
@@ -105,31 +104,81 @@ pub(crate) async fn receipt(
     Err(ApiError::new(StatusCode::NOT_FOUND, "no-receipt", message, hint))
 }
 
-/// Runs the caller's `Entries` query and, if the response includes the entry at this position,
-/// returns the possible payloads of the operation that posted it. Anybody who may read an entry may
-/// fetch its receipt.
-async fn visible_to_caller(
-    handle: &NodeHandle,
-    query: Vec<u8>,
-    (sequence, position): (Sequence, u32),
-) -> Result<Vec<Vec<u8>>, ApiError> {
-    let room = match ChatQuestion::decode(&query) {
-        Ok(ChatQuestion::Signed { question: query, .. }) => ChatQuestion::decode(&query),
+/// Responds to `StoreMessage::Receipt`. The client supplies the payload, so a deleted message's
+/// author can confirm its text, but nobody can read it again.
+pub(super) async fn without_payload(gateway: &Gateway, query: Vec<u8>) -> Result<Value, ApiError> {
+    let handle = gateway.handle();
+    let user = match ChatQuestion::decode(&query) {
+        Ok(ChatQuestion::Signed { reader, .. }) => Some(person_of(handle, reader).await),
+        _ => None,
+    };
+    let (_, entries) = entries_of(handle, query).await?;
+    let entry = entries.first().filter(|entry| !entry.hidden || Some(entry.key) == user);
+    let place =
+        entry.and_then(|entry| Some((handle.origin().block(Sequence(entry.sequence))?, entry.position)));
+    let Some((block, position)) = place else { return Ok(json!({})) };
+    Ok(match look_up(gateway, block, position, Vec::new()).await? {
+        Lookup::Found(mut receipt) => {
+            let payload = std::mem::take(&mut receipt.operation.payload.0);
+            json!({"receipt": receipt, "payload": Digest::of(&payload).to_hex()})
+        }
+        Lookup::Forgotten { oldest } => json!({"oldest": oldest.0}),
+        Lookup::Missing => json!({}),
+    })
+}
+
+enum Lookup {
+    Found(Box<Receipt>),
+    Forgotten { oldest: Sequence },
+    Missing,
+}
+
+/// Collects a receipt from the replicas, without any access check.
+async fn look_up(
+    gateway: &Gateway,
+    block: Sequence,
+    position: u32,
+    payloads: Vec<Vec<u8>>,
+) -> Result<Lookup, ApiError> {
+    let client = gateway.member_client().await?;
+    let asking = client.receipt_at_with_payloads(block, position, payloads);
+    // If this replica has executed the block, a missing receipt will not appear later, so use the
+    // shorter timeout.
+    let is_executed = *gateway.handle().last_executed().borrow() >= block;
+    let time_limit = gateway.timeout_or(if is_executed { EXECUTION_TIMEOUT } else { RECEIPT_TIMEOUT });
+    match tokio::time::timeout(time_limit, asking).await {
+        Ok(Ok(receipt)) => Ok(Lookup::Found(Box::new(receipt))),
+        Err(_) | Ok(Err(ClientError::Deadline)) => Ok(Lookup::Missing),
+        Ok(Err(ClientError::StreamGone { oldest })) => Ok(Lookup::Forgotten { oldest }),
+        Ok(Err(error)) => Err(from_client(&error)),
+    }
+}
+
+/// Runs the caller's `Entries` query, and returns its room and the entries. Anybody who may read an
+/// entry may fetch its receipt.
+async fn entries_of(handle: &NodeHandle, query: Vec<u8>) -> Result<(String, Vec<EntryView>), ApiError> {
+    let inner = match ChatQuestion::decode(&query) {
+        Ok(ChatQuestion::Signed { question, .. } | ChatQuestion::Vouched { question, .. }) => {
+            ChatQuestion::decode(&question)
+        }
         other => other,
     };
     let (Ok(ChatQuestion::Entries { room, .. }), (_, ChatAnswer::Entries { entries, .. })) =
-        (room, ask_bytes(handle, query).await?)
+        (inner, ask_bytes(handle, query).await?)
     else {
         let hint = "send a query for entries that include the message";
         return Err(ApiError::bad_input("this query is not a query for a room's entries", hint));
     };
-    let entry = entries.into_iter().find(|entry| (entry.sequence, entry.position) == (sequence.0, position));
-    let Some(entry) = entry else { return Ok(Vec::new()) };
-    let replica = LocalReader { handle: handle.clone(), signs_queries: true };
-    Ok(match replica.ask(&ChatQuestion::MessageBlob { room: room.clone(), index: entry.index }).await {
-        Ok(ChatAnswer::MessageBlob { id, approvals }) => vec![entry.blob_payload(&room, id, approvals)],
-        _ => entry.payloads(&room),
-    })
+    Ok((room, entries))
+}
+
+/// Returns the possible payloads of the operation that posted an entry.
+async fn payloads_of(handle: &NodeHandle, room: &str, entry: &EntryView) -> Vec<Vec<u8>> {
+    let query = ChatQuestion::MessageBlob { room: room.into(), index: entry.index };
+    match LocalReader::signing(handle).ask(&query).await {
+        Ok(ChatAnswer::MessageBlob { id, approvals }) => vec![entry.blob_payload(room, id, approvals)],
+        _ => entry.payloads(room),
+    }
 }
 
 /// Returns true if `reader` may see the receipt. It applies the access check for the room's history

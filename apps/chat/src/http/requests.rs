@@ -46,7 +46,7 @@ pub(super) fn decode_checked(submission: &Submission) -> Result<Request, ApiErro
     let operations = request.body.operations.iter().filter(|operation| !operation.query);
     let mut read = operations.filter_map(|operation| ChatOperation::decode(&operation.payload).ok());
     if read.any(|operation| operation.refers_to_invitation()) {
-        let hint = "to join, open the whole link instead; names are stored in blocks that everyone can read";
+        let hint = "to join, open the whole link instead; other users can read names";
         return Err(ApiError::bad_input("a name in this request contains part of an invitation link", hint));
     }
     Ok(request)

@@ -1,8 +1,10 @@
-//! U25: offers the store of unconfirmed requests and the read marks on the client port, for clients
-//! without HTTP.
+//! U25: offers the store of unconfirmed requests, the read marks and other users' receipts on the
+//! client port, for clients without HTTP.
 
+use super::gateway::Gateway;
 use super::marks::marks_for;
 use super::unconfirmed::requests_for;
+use super::{nonce_access, receipts};
 use crate::marks::Marks;
 use crate::unconfirmed::Unconfirmed;
 use futures_util::StreamExt as _;
@@ -18,7 +20,8 @@ const IN_FLIGHT_MAX: usize = 16;
 const LISTED_BYTES_MAX: usize = 1_000_000;
 
 /// Starts the task that responds to the messages. It ends when the node stops.
-pub(super) fn start(unconfirmed: &Arc<Unconfirmed>, marks: &Arc<Marks>) {
+pub(super) fn start(gateway: &Gateway, unconfirmed: &Arc<Unconfirmed>, marks: &Arc<Marks>) {
+    let gateway = gateway.clone();
     let marks = Arc::clone(marks);
     let unconfirmed = Arc::clone(unconfirmed);
     let mut messages = unconfirmed.handle().receive_route_messages();
@@ -26,9 +29,10 @@ pub(super) fn start(unconfirmed: &Arc<Unconfirmed>, marks: &Arc<Marks>) {
     tokio::spawn(async move {
         let unconfirmed = &unconfirmed;
         let marks = &marks;
+        let gateway = &gateway;
         let messages = poll_fn(|context| messages.poll_recv(context));
         let responding = messages.for_each_concurrent(IN_FLIGHT_MAX, |(bytes, responder)| async move {
-            if let Some(response) = respond(unconfirmed, marks, &bytes).await {
+            if let Some(response) = respond(gateway, unconfirmed, marks, &bytes).await {
                 // Sending fails only if the client has gone.
                 let _ = responder.send(response.to_string().into_bytes());
             }
@@ -40,9 +44,11 @@ pub(super) fn start(unconfirmed: &Arc<Unconfirmed>, marks: &Arc<Marks>) {
     });
 }
 
-async fn respond(unconfirmed: &Unconfirmed, marks: &Marks, bytes: &[u8]) -> Option<Value> {
+async fn respond(gateway: &Gateway, unconfirmed: &Unconfirmed, marks: &Marks, bytes: &[u8]) -> Option<Value> {
     Some(match decode(bytes).ok()? {
-        StoreMessage::NextNonce(device) => {
+        StoreMessage::Receipt(query) => receipts::without_payload(gateway, query).await.ok()?,
+        StoreMessage::NextNonce { device, query } => {
+            nonce_access::check(gateway.handle(), device, query).await.ok()?;
             json!({"next_nonce": unconfirmed.handle().next_nonce(device).await?.0})
         }
         StoreMessage::Store(request) => json!({"stored": unconfirmed.admit(*request).await.is_ok()}),

@@ -4,6 +4,7 @@
 use super::answers::with_slot;
 use super::ask::{bytes, query_schema};
 use super::authorization::reader_of;
+use super::changes::person_of;
 use super::extract::{Json, QueryString};
 use super::requests::decode_checked;
 use crate::unconfirmed::{Refusal, Unconfirmed};
@@ -30,7 +31,7 @@ pub(super) fn routes(unconfirmed: &Arc<Unconfirmed>) -> AppRoutes {
     let storing =
         "Stores a signed request with one operation, and submits it when the replicas can execute it";
     let listing =
-        "The signed requests that post or withdraw an unconfirmed message in your rooms or a public one";
+        "The signed requests that post or withdraw an unconfirmed message in a room that you may read";
     let storing = Route::new(storing, object(&[("stored", flag())])).body(Submission::schema());
     let listing = Route::new(listing, object(&[("requests", list(hexadecimal()))]));
     let listing = listing.required_query("question", "a signed query for your rooms", query_schema());
@@ -58,8 +59,9 @@ async fn show(
 
 /// U11: returns the requests that the signer of a query for their rooms may see, in hexadecimal.
 pub(super) async fn requests_for(unconfirmed: &Unconfirmed, query: Vec<u8>) -> Result<Vec<String>, ApiError> {
-    let (_, rooms) = reader_of(unconfirmed.handle(), query).await?;
-    Ok(unconfirmed.shown_in(rooms).await.into_iter().map(hex::encode).collect())
+    let (device, _) = reader_of(unconfirmed.handle(), query).await?;
+    let shown = unconfirmed.shown_to(person_of(unconfirmed.handle(), device).await).await;
+    Ok(shown.ok_or_else(|| error_of(Refusal::Unavailable))?.into_iter().map(hex::encode).collect())
 }
 
 /// `POST /api/v1/unconfirmed`

@@ -5,7 +5,8 @@ use super::subject::Subject;
 use crate::forwarded::{members, to_each_peer};
 use crate::wall_clock::wall;
 use futures_util::FutureExt;
-use outvote_chat_core::writers::{account_of, is_public, is_writer};
+use outvote_chat_core::readers::may_read;
+use outvote_chat_core::writers::{account_of, is_writer};
 use outvote_client::Outcome;
 use outvote_gateway::gateway::Gateway;
 use outvote_node::ReplicaFile;
@@ -38,7 +39,6 @@ const HINTS_MAX: usize = 256;
 #[derive(Clone, Debug)]
 pub(crate) struct Hint {
     pub(crate) room: Arc<str>,
-    pub(crate) is_public: bool,
     /// The new message, if it is shown to the room's readers.
     pub(crate) message: Option<Arc<StoredMessage>>,
 }
@@ -103,17 +103,17 @@ impl Unconfirmed {
         self.hints.subscribe()
     }
 
-    /// U11: returns the encoded withdrawals and messages in these rooms and in public ones.
-    pub(crate) async fn shown_in(&self, mut rooms: BTreeSet<String>) -> Vec<Vec<u8>> {
-        let mut others = &self.store.lock().await.rooms() - &rooms;
-        if !others.is_empty() {
-            let public = self.handle().read_state(move |state| {
-                others.retain(|room| is_public(room, state));
-                others
+    /// U11: returns the encoded withdrawals and messages in the rooms that this user may read.
+    pub(crate) async fn shown_to(&self, user: PublicKey) -> Option<Vec<Vec<u8>>> {
+        let mut rooms = self.store.lock().await.rooms();
+        if !rooms.is_empty() {
+            let readable = self.handle().read_state(move |state| {
+                rooms.retain(|room| may_read(&user, room, state));
+                rooms
             });
-            rooms.extend(public.await.unwrap_or_default());
+            rooms = readable.await?;
         }
-        self.store.lock().await.shown_in(&rooms).iter().map(|record| encode(&record.request)).collect()
+        Some(self.store.lock().await.shown_in(&rooms).iter().map(|record| encode(&record.request)).collect())
     }
 
     /// U7: checks a request, and returns once it is on disk.
@@ -133,10 +133,7 @@ impl Unconfirmed {
         let room = subject.as_ref().and_then(Subject::audience).map(Arc::<str>::from);
         let lookup = handle.read_state(move |state| {
             let room = room.filter(|room| is_writer(&device, room, wall(), state));
-            (
-                account_of(&device, state),
-                room.map(|room| Hint { is_public: is_public(&room, state), room, message: None }),
-            )
+            (account_of(&device, state), room.map(|room| Hint { room, message: None }))
         });
         let (account, hint) = lookup.await.ok_or(Refusal::Unavailable)?;
         let account = account.ok_or(Refusal::NotADevice)?;

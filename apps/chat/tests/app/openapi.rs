@@ -292,6 +292,7 @@ async fn check_encoded_inputs(cluster: &Cluster, route: &Served) -> usize {
     });
     let Some((name, schema)) = input else { return 0 };
     let path = route.path.replace("{id}", &"0".repeat(88)).replace("{chunk}", "0");
+    let path = path.replace("{key}", &"0".repeat(64));
     for mut text in ["f".into(), "zz".into(), "fF".into(), "fF".repeat(16), "fF".repeat(105)] {
         let response = if name == "Authorization" {
             text.insert_str(0, "Query ");

@@ -3,7 +3,8 @@
 use crate::PROGRAM;
 use crate::own_machines::{done, texts};
 use crate::released::{holds, read, second_release, unpacked, with_snapshot};
-use outvote_chat::NEWEST_RULES;
+use outvote::NodeDir;
+use outvote_chat::{Invitation, NEWEST_RULES};
 use outvote_testkit::{PATIENCE, Running, Stage, free_ports, until, until_is};
 use serde_json::Value;
 use std::fs;
@@ -45,16 +46,32 @@ pub(crate) fn chat(stage: &Stage, home: &str, words: &[&str]) -> String {
     stage.done(&[&["chat"], words, &["--home", home]].concat()).out
 }
 
-/// The link that a replica prints, once it works.
-fn printed_link(replica: &Running, port: u16) -> String {
-    let link = replica.says(&["http://", "/#"]).trim().to_string();
+/// Returns the link with which the owner of the replica in this directory joins.
+pub(crate) fn owner_link(stage: &Stage, home: &str) -> String {
+    chat(stage, home, &["owner-link"]).lines().next().unwrap().into()
+}
+
+/// Like `owner_link`, and waits until the four replicas from this HTTP port on know the link.
+pub(crate) fn known_owner_link(stage: &Stage, home: &str, port: u16) -> String {
+    let link = owner_link(stage, home);
     until_link_is_open(&link, port..port + 4);
     link
 }
 
+/// Waits until the replicas with these HTTP ports have executed the registration of the first owner
+/// link, which the replica in this directory submits by itself.
+pub(crate) fn until_owner_link_is_open(stage: &Stage, home: &str, ports: impl IntoIterator<Item = u16>) {
+    let key = NodeDir::new(stage.path(home)).keys().unwrap().consensus;
+    until_is_open(&Invitation::of_machine(outvote::Digest::ZERO, &key), ports);
+}
+
 /// Waits until the replicas with these HTTP ports have executed the registration of an owner link.
 pub(crate) fn until_link_is_open(link: &str, ports: impl IntoIterator<Item = u16>) {
-    let key = outvote_chat::Invitation::parse(link).unwrap().ticket.public_key().to_hex();
+    until_is_open(&Invitation::parse(link).unwrap(), ports);
+}
+
+fn until_is_open(link: &Invitation, ports: impl IntoIterator<Item = u16>) {
+    let key = link.ticket.public_key().to_hex();
     for port in ports {
         until("the owner link is registered", PATIENCE, || {
             get(port, &format!("/api/v1/invitations/{key}")).1.contains("\"open\"").then_some(())
@@ -65,7 +82,7 @@ pub(crate) fn until_link_is_open(link: &str, ports: impl IntoIterator<Item = u16
 // G31, G32
 #[test]
 #[ignore = "slow"]
-fn an_owner_joins_through_the_printed_link_and_a_friend_through_the_owners_link() {
+fn an_owner_gets_a_link_that_no_log_contains_and_invites_a_friend() {
     let stage = Stage::new(PROGRAM);
     let (mut running, port) = start(&stage, &[]);
     fs::create_dir(stage.path("eve")).unwrap();
@@ -76,13 +93,15 @@ fn an_owner_joins_through_the_printed_link_and_a_friend_through_the_owners_link(
     }
     assert!(!stage.path("eve/client/identities/eve.key").exists());
 
-    let link = printed_link(&running[0], port);
+    running[0].says(&["outvote chat owner-link --home"]);
+    let link = known_owner_link(&stage, "net/replica-0", port);
     let restart = |running: &mut Vec<Running>| {
         running.remove(0).stop();
         running.insert(0, Running::start(&stage, "net/replica-0"));
     };
     restart(&mut running);
-    assert_eq!(printed_link(&running[0], port), link);
+    running[0].says(&["outvote chat owner-link --home"]);
+    assert_eq!(known_owner_link(&stage, "net/replica-0", port), link);
     let nameless = stage.run(&["join", &link, "--home", "ada"]);
     assert!(nameless.code == 2 && nameless.err.contains("--as NAME"), "{nameless:?}");
     assert!(
@@ -106,20 +125,30 @@ fn an_owner_joins_through_the_printed_link_and_a_friend_through_the_owners_link(
     for name in ["cy", "dee", "dee", "fay"] {
         chat(&stage, "net", &["register", name]);
     }
-    assert_eq!(stage.run(&["chat", "register", "gus", "--home", "net"]).code, 3);
+    assert_eq!(stage.run(&["chat", "register", "gus", "--home", "eve"]).code, 3);
     chat(&stage, "ada", &["register", "gus"]);
     assert!(chat(&stage, "ada", &["members", "lobby", "--as", "gus"]).contains("ben"));
     imports_under_her_own_name(&stage);
 
     until("the first replica knows of Ada", PATIENCE, || {
-        let key = outvote_chat::Invitation::parse(&link)?.ticket.public_key().to_hex();
+        let key = Invitation::parse(&link)?.ticket.public_key().to_hex();
         get(port, &format!("/api/v1/invitations/{key}")).1.contains("used-up").then_some(())
     });
     restart(&mut running);
     running[0].says(&["serves"]);
     running.remove(0).stop();
-    let said = fs::read_to_string(stage.path("net/replica-0/log.txt")).unwrap();
-    assert!(!said.contains("/#"), "{said}");
+    for id in 0..4 {
+        let log = fs::read_to_string(stage.path(&format!("net/replica-{id}/log.txt"))).unwrap();
+        let token = fs::read_to_string(stage.path(&format!("net/replica-{id}/keys/http.token"))).unwrap();
+        assert!(!log.contains("/#") && !log.contains(token.trim()), "{log}");
+        assert!(id > 0 || !log.contains("owner-link"), "this replica has an owner: {log}");
+    }
+
+    // The holder of a replica's key gets in again, and can invite others.
+    let next = chat(&stage, "net/replica-0", &["owner-link"]);
+    assert!(next.contains("already has an owner") && !next.contains(&link), "{next}");
+    done(&stage, &["join", next.lines().next().unwrap(), "--as", "hal", "--home", "hal"]);
+    assert!(chat(&stage, "hal", &["invite", "lobby"]).contains("/#"));
 }
 
 fn imports_under_her_own_name(stage: &Stage) {
@@ -149,13 +178,14 @@ fn imports_under_her_own_name(stage: &Stage) {
 #[ignore = "slow"]
 fn a_released_chat_becomes_invitation_only_without_locking_out_existing_users() {
     let (stage, release) = (with_snapshot(), second_release());
-    let (running, port) = start(&stage, &["--from", "chat.snapshot"]);
+    let (_running, port) = start(&stage, &["--from", "chat.snapshot"]);
     let old = unpacked(&release, "demo");
     fs::create_dir_all(stage.path("net/client/identities")).unwrap();
     for key in ["ada.key", "ben.key"].map(|name| format!("client/identities/{name}")) {
         fs::copy(old.path(&format!("demo/{key}")), stage.path(&format!("net/{key}"))).unwrap();
     }
-    let link = printed_link(&running[1], port);
+    crate::released::wait_for_rules(port, NEWEST_RULES);
+    let link = known_owner_link(&stage, "net/replica-1", port);
     assert_eq!(get(port, "/api/v1/rules").1, format!("{{\"version\":{NEWEST_RULES}}}"));
     assert_eq!(get(port, "/api/v1/rooms/lobby/messages").0, 403);
     for (room, name) in [("lobby", "ada"), ("ubuntu", "ada"), ("circle", "ben")] {

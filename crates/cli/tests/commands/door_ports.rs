@@ -9,8 +9,8 @@ use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, R
 use outvote_crypto::{KeyFile, KeyRole, sign_author};
 use outvote_session::SignedResponse;
 use outvote_testkit::proxy::{Conditions, Delay, Link, Proxy};
-use outvote_testkit::{PATIENCE, Stage, all_reach_each_other, until};
-use outvote_types::{Blob, BoundedVec, Domain, Nonce, PublicKey, ResultKind, WallTime, encode};
+use outvote_testkit::{PATIENCE, Stage, all_reach_each_other, until, until_async};
+use outvote_types::{Blob, BoundedVec, Domain, Nonce, PublicKey, WallTime, encode};
 use serde_json::{Value, json};
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -53,7 +53,7 @@ async fn commit(file: &CommitteeFile, owner: &KeyPair, operation: ChatOperation)
 fn talk(stage: &Stage) {
     fs::write(stage.path("jerboa.txt"), "kinkajou").unwrap();
     let says = |words: &[&str]| chat(stage, "net", &[words, &["--as", OWNER]].concat());
-    says(&["create", OPEN]);
+    says(&["create", OPEN, "--public"]);
     let link = says(&["invite", OPEN, "--label", "hedgehog"]);
     chat(stage, "net", &["join", link.lines().next().unwrap(), "--as", GUEST]);
     says(&["invite", CLOSED, GUEST]);
@@ -182,41 +182,14 @@ async fn over_a_slow_link(mut file: CommitteeFile, hers: &[ChatQuestion], asked:
     of_client_ports(file, asked).await
 }
 
-/// The responses of the client ports, and then all blocks and their receipts.
+/// The responses of the client ports, which stream no blocks.
 async fn of_client_ports(committee: CommitteeFile, asked: &[ChatQuestion]) -> Vec<u8> {
     let identity = Arc::new(KeyPair::generate().unwrap());
     let client = Client::builder(committee).identity(identity).connect().await.unwrap();
-    let mut told = responses(&client, asked).await;
-    let payload = Blob::new(ChatOperation::Register { name: GUEST.into() }.encode()).unwrap();
-    let count = asked.len() + 1;
-    let _submission = client.start(vec![Operation { author: None, query: false, payload }; count]);
-    let (mut blocks, mut receipts) = (client.follow(Sequence(1)).await.unwrap(), tokio::task::JoinSet::new());
-    for sequence in (1..).map(Sequence) {
-        let block = tokio::time::timeout(PATIENCE, blocks.next()).await.unwrap().unwrap().unwrap();
-        // No other block is as long.
-        let is_own = block.operations.len() >= count;
-        for operation in block.operations {
-            told.extend([operation.payload.to_vec(), encode(&operation.answer)].concat());
-            let client = client.clone();
-            // A receipt is had by a right guess of the bytes, and a name alone is none.
-            let (name, previous) = (GUEST.into(), outvote::Digest::ZERO);
-            let guess =
-                vec![ChatOperation::RedeemTicket { name, encryption_key: [0; 32], previous }.encode()];
-            if !is_own {
-                // None comes of what is concealed.
-                let receipt =
-                    async move { client.receipt_at_with_payloads(sequence, operation.position, guess).await };
-                receipts.spawn(tokio::time::timeout(Duration::from_secs(1), receipt));
-            }
-        }
-        if is_own {
-            break;
-        }
-    }
-    for receipt in receipts.join_all().await.into_iter().flatten().flatten() {
-        told.extend(receipt.to_json().bytes());
-    }
-    told
+    let mut blocks = client.follow(Sequence(1)).await.unwrap();
+    let first = tokio::time::timeout(PATIENCE, blocks.next()).await.unwrap().unwrap();
+    assert!(first.is_err_and(|error| error.to_string().contains("the application is private")));
+    responses(&client, asked).await
 }
 
 // G33, G34, G35
@@ -294,14 +267,16 @@ async fn loses_her_device(file: &CommitteeFile, owner: &KeyPair, events: &mut Bu
         (session.start(vec![Operation { author, ..plain }]), session, links)
     };
     let post = |room: &str, text: &str| ChatOperation::Post { room: room.into(), text: text.into() };
-    let (_early, _session, links) = send(2, owner, post(CLOSED, "early")).await;
-    let mut blocks = links.follow(Sequence(1)).await.unwrap();
-    loop {
-        let block = tokio::time::timeout(PATIENCE, blocks.next()).await.unwrap().unwrap().unwrap();
-        if block.operations.iter().any(|operation| operation.leaf.kind == ResultKind::Held) {
-            break;
-        }
-    }
+    let _early = {
+        let links = Client::builder(file.clone()).connect().await.unwrap();
+        let executed = async || links.query_latest(ChatQuestion::Rules {}.encode()).await.unwrap().sequence;
+        let before = executed().await;
+        let early = send(2, owner, post(CLOSED, "early")).await;
+        // Nobody else writes, so the next block holds the early request.
+        until_async("the request is held", PATIENCE, async || (executed().await > before).then_some(()))
+            .await;
+        early
+    };
     let _first = send(1, owner, ChatOperation::Join { room: OPEN.into() }).await;
     // The block that executes it does not have its bytes.
     hear(events, CLOSED);

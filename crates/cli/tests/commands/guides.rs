@@ -229,7 +229,7 @@ fn the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message() {
     assert!(walk.not_run.iter().all(|line| line.starts_with("sudo systemctl enable ")), "{:?}", walk.not_run);
     let public = "https://chat.ada.example.org/#";
     assert!(walk.link.starts_with(public), "{}", walk.link);
-    assert!(walk.network.host("ada").background_output().contains(public), "the owner's link is public too");
+    assert!(!walk.network.host("ada").background_output().contains("/#"), "a replica's log has no link");
     // A guest's own links lead to the address that she was invited to.
     walk.run(GUEST, "outvote chat create hut");
     let output = walk.network.host(GUEST).run("outvote chat invite hut");

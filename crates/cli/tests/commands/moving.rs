@@ -2,7 +2,7 @@
 //! out of its replica directory.
 
 use crate::PROGRAM;
-use crate::door::until_link_is_open;
+use crate::door::until_owner_link_is_open;
 use crate::own_machines::{PEOPLE, agree_on_a_committee, done, public_parts, texts};
 use outvote_testkit::{
     PATIENCE, Running, Stage, all_reach_each_other, copy_all, free_ports, until, until_is, wait_for_quorum,
@@ -16,8 +16,8 @@ fn stopped_chat(stage: &Stage) {
     let running: Vec<Running> = PEOPLE.iter().map(|name| Running::start(stage, name)).collect();
     wait_for_quorum(stage, "ada");
     // Each replica registers its owner link by itself, which must not happen between two stops.
-    for (replica, port) in running.iter().zip(port..) {
-        until_link_is_open(replica.says(&["http://", "/#"]).trim(), [port]);
+    for (name, port) in PEOPLE.iter().zip(port..) {
+        until_owner_link_is_open(stage, name, [port]);
     }
     stage.done(&["chat", "register", "ada", "--home", "ada"]);
     done(stage, &["chat", "create", "garden", "--home", "ada"]);

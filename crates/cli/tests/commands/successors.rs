@@ -1,7 +1,7 @@
 //! A chat continues in a successor after it has lost its quorum. The commands come from the manual.
 
 use crate::PROGRAM;
-use crate::door::{chat, until_link_is_open};
+use crate::door::{chat, known_owner_link};
 use crate::gather::{Machine, answer, token_on};
 use crate::own_machines::{done, texts};
 use outvote::NodeDir;
@@ -37,8 +37,8 @@ fn start_chat(stage: &Stage) -> [Running; 4] {
     let port = free_ports();
     done(stage, &["testnet", "-o", "net", "--starting-port", &port.to_string()]);
     let replicas = [0, 1, 2, 3].map(|id| Running::start(stage, &format!("net/replica-{id}")));
-    let own = replicas[0].says(&["http://", "/#"]).trim().to_string();
-    until_link_is_open(&own, port..port + 4);
+    replicas.iter().for_each(|replica| drop(replica.says(&["serves"])));
+    let own = known_owner_link(stage, "net/replica-0", port);
     stage.done(&["join", &own, "--as", "ada", "--home", ADA]);
     let link = invite(stage, ADA, "lobby");
     for guest in ["gus", "hal"] {

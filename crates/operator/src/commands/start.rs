@@ -6,7 +6,7 @@ use crate::common::failure::Failure;
 use crate::common::home_dir::{HomeDir, is_set};
 use crate::common::output::{Output, line, note};
 use crate::file_system::{data_dir, unsuitable_file_system};
-use crate::hooks::{Hooks, Invitation};
+use crate::hooks::Hooks;
 use crate::https::{self, HttpsOptions};
 use crate::log_filter;
 use crate::log_writer::{FlushGuard, LogWriter};
@@ -164,11 +164,11 @@ impl Start {
                 Some(me) => tracing::info!("replica {me} serves http://{}", network.http),
                 None => note(&membership_status(hooks, handle, own)),
             }
-            let invitation = hooks.owner_invitation(handle, own, network).await;
             if output == Output::Json {
-                self.greet(handle, own, network.http, invitation.as_ref())?;
-            } else if let Some(invitation) = invitation {
-                note(&invitation.message);
+                self.greet(handle, own, network.http)?;
+            } else if let Some(invitation) = hooks.owner_invitation(handle, own, network).await {
+                // Even a terminal's output may be logged, as in a container.
+                note(&invitation.advice);
             }
             tokio::select! {
                 () = wait_for_parent_exit(self.with_parent) => {}
@@ -179,19 +179,12 @@ impl Start {
     }
 
     /// Prints a JSON line that tells a parent program that the replica is serving.
-    fn greet(
-        &self,
-        handle: &NodeHandle,
-        own: &Member,
-        http: SocketAddr,
-        invitation: Option<&Invitation>,
-    ) -> Result<(), Failure> {
+    fn greet(&self, handle: &NodeHandle, own: &Member, http: SocketAddr) -> Result<(), Failure> {
         let committee = handle.committee();
         let greeting = json!({
             "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.home_dir.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
             "http": format!("http://{http}"), "code": learner_code(own),
-            "link": invitation.map(|invitation| &invitation.local), "public_link": invitation.and_then(|invitation| invitation.public.as_ref()),
         });
         line(&greeting.to_string())
     }

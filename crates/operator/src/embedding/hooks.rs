@@ -9,12 +9,10 @@ use std::pin::Pin;
 
 /// A one-time link with which a replica's operator signs in to the application.
 pub struct Invitation {
-    /// The link at the replica's local HTTP address.
-    pub local: String,
-    /// The link at the replica's public HTTP address, if it has one.
-    pub public: Option<String>,
-    /// The text that `start` prints.
-    pub message: String,
+    /// A text with the link. It is shown only on a terminal, because other output may be logged.
+    pub secret: String,
+    /// A text that says how to get the link.
+    pub advice: String,
 }
 
 /// The result of [`Hooks::owner_invitation`].
@@ -49,7 +47,7 @@ pub trait Hooks: Send + Sync {
         InitialState::default()
     }
 
-    /// Returns the invitation that `start` prints, if there is one. `own` is the running replica.
+    /// Returns the owner's invitation, if the replica still needs one. `own` is the running replica.
     fn owner_invitation<'a>(
         &'a self,
         _handle: &'a NodeHandle,

@@ -18,6 +18,7 @@ mod polls;
 pub(crate) mod profiles;
 mod read;
 pub(crate) mod readers;
+mod receipts;
 mod resolve;
 mod successor;
 mod unconfirmed;
@@ -29,5 +30,6 @@ pub use join::{check_same_chat, install_committee, is_link_newer, parse_link, re
 pub(crate) use list::hide_notebook;
 pub use list::merge_rooms;
 pub use pages::{Page, Pages};
+pub use receipts::StoredReceipt;
 pub use successor::{accept_successor, check_has_quorum, consent_needed, describe_signer, find_successor};
 pub use upload::Progress;

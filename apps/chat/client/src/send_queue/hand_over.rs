@@ -186,8 +186,13 @@ impl ChatSession {
     /// Returns the outbox's requests that are not executed, or `None` if they cannot be signed now.
     async fn unexecuted_requests(&self, roll_call: &RollCall) -> Result<Option<Vec<Request>>, Error> {
         let sender = self.sender()?;
-        let reported =
-            self.ask_stores::<NextNonce>(roll_call, &[StoreMessage::NextNonce(sender.key())]).await;
+        // Too few replicas may be running to tell the chat's time, which the signature needs.
+        if !roll_call.has_quorum() && !roll_call.lacks_quorum() {
+            return Ok(None);
+        }
+        let query = self.reader().await?.encode_signed(&ChatQuestion::Rules {}).await?;
+        let message = StoreMessage::NextNonce { device: sender.key(), query };
+        let reported = self.ask_stores::<NextNonce>(roll_call, &[message]).await;
         let nonces: Vec<u64> = reported.into_iter().flatten().map(|response| response.next_nonce).collect();
         let is_vouched =
             |nonce: &&u64| roll_call.includes_honest(nonces.iter().filter(|other| other == nonce).count());

@@ -1,5 +1,5 @@
 //! U25: the messages with which a client without HTTP uses a replica's store of unconfirmed
-//! requests, and its read marks.
+//! requests and its read marks, and fetches other users' receipts.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{PublicKey, Request};
@@ -8,7 +8,12 @@ use outvote_types::{PublicKey, Request};
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
 pub enum StoreMessage {
     /// Asks for a device's next nonce. The response is `{"next_nonce": NUMBER}`.
-    NextNonce(PublicKey),
+    NextNonce {
+        /// The device.
+        device: PublicKey,
+        /// A `Rules` query that the device has signed.
+        query: Vec<u8>,
+    },
     /// Hands a request over. The response is `{"stored": BOOLEAN}`.
     Store(Box<Request>),
     /// Asks for the messages in the rooms of this signed `MyRooms` query. The response is
@@ -25,4 +30,8 @@ pub enum StoreMessage {
         #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
         room: Option<String>,
     },
+    /// Asks for the receipt of the first entry that this signed `Entries` query returns. The
+    /// response is `{"receipt": RECEIPT, "payload": DIGEST}`, with the digest in place of the
+    /// receipt's payload. Otherwise it is `{"oldest": BLOCK}` if the block is deleted, or `{}`.
+    Receipt(Vec<u8>),
 }

@@ -5,13 +5,13 @@ mod people;
 mod rooms;
 
 use super::authorization::ReadAuthorizer;
-use outvote_node::{AppRoutes, NodeHandle};
+use outvote_node::AppRoutes;
 
 /// The OpenAPI description of the key parameter with which rules version 1 shows a private room.
 pub(super) const READER: &str =
     "a public key in hexadecimal, which is not authenticated; use /api/v1/ask for private rooms";
 
-pub(super) fn routes(handle: &NodeHandle) -> AppRoutes {
+pub(super) fn routes(authorizer: ReadAuthorizer) -> AppRoutes {
     AppRoutes::new()
         .get("/api/v1/rooms", rooms::about_list(), rooms::list)
         .get("/api/v1/rooms/{room}", rooms::about_one(), rooms::get_one)
@@ -19,7 +19,6 @@ pub(super) fn routes(handle: &NodeHandle) -> AppRoutes {
         .get("/api/v1/rooms/{room}/messages", rooms::about_messages(), rooms::messages)
         .get("/api/v1/identities/{key}", people::about_identity(), people::identity)
         .get("/api/v1/names/{name}", people::about_name(), people::by_name)
-        .with_state(ReadAuthorizer::new(handle))
         .get("/api/v1/sessions/{key}", people::about_session(), people::session)
-        .with_state(handle.clone())
+        .with_state(authorizer)
 }

@@ -1,12 +1,13 @@
 //! Routes that look up a user, or the next nonce of a session.
 
-use crate::http::authorization::LocalReader;
+use crate::http::authorization::{LocalReader, ReadAuthorizer};
 use crate::http::extract::{Segment, key};
+use crate::http::nonce_access::{self, ReadableSession};
 use axum::Json;
 use axum::extract::State;
 use outvote_chat_core::{ChatAnswer, ChatQuestion, IdentityView};
 use outvote_node::schema::{self, count, hexadecimal, object, text};
-use outvote_node::{ApiError, NodeHandle, Route};
+use outvote_node::{ApiError, Route};
 use serde_json::{Value, json};
 
 /// The OpenAPI description of the `key` path parameter.
@@ -50,19 +51,15 @@ fn view(answer: ChatAnswer) -> Result<Json<IdentityView>, ApiError> {
 
 pub(crate) fn about_session() -> Route {
     let answer = object(&[("next_nonce", count())]);
-    Route::new("The next nonce that this replica will execute for a session", answer).path_of(
-        "key",
-        KEY,
-        schema::key(),
-    )
+    nonce_access::described(Route::new("The next nonce that this replica will execute for a session", answer))
 }
 
 /// `GET /api/v1/sessions/{key}`
-pub(crate) async fn session(
-    State(handle): State<NodeHandle>,
-    Segment(text): Segment,
+pub(super) async fn session(
+    State(authorizer): State<ReadAuthorizer>,
+    ReadableSession(session): ReadableSession,
 ) -> Result<Json<Value>, ApiError> {
-    let next = handle.next_nonce(key(&text)?).await;
+    let next = authorizer.handle().next_nonce(session).await;
     let next = next.ok_or_else(|| {
         ApiError::unavailable("this replica cannot look up the session right now", "try another replica")
     })?;

@@ -1,8 +1,8 @@
 //! The `outvote chat` subcommands and their dispatch.
 
 use super::{
-    encryption, export, fetch, history, invitations, members, messages, notify, owners, polls, profile,
-    read_marks, register, rename, report, roles, rooms, send, show, tail,
+    encryption, export, fetch, history, invitations, members, messages, notify, owner_link, owners, polls,
+    profile, read_marks, register, rename, report, roles, rooms, send, show, tail,
 };
 use crate::context::CommandContext;
 use crate::devices::{Devices, Recover};
@@ -17,6 +17,7 @@ use std::pin::Pin;
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Register(register::Register),
+    OwnerLink(owner_link::OwnerLink),
     Profile(profile::Profile),
     Devices(Devices),
     Recover(Recover),
@@ -79,6 +80,7 @@ impl Command {
     fn begin(self, context: &CommandContext) -> RunningCommand<'_> {
         match self {
             Self::Register(command) => Box::pin(command.run(context)),
+            Self::OwnerLink(command) => Box::pin(command.run(context)),
             Self::Profile(command) => Box::pin(command.run(context)),
             Self::Devices(command) => Box::pin(command.run(context)),
             Self::Recover(command) => Box::pin(command.run(context)),

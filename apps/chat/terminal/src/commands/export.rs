@@ -64,7 +64,7 @@ impl Export {
         json.append(&format!("{{\n  \"access\": \"{access}\",\n  \"messages\": ["))?;
         let (mut transcript, progress) = (Transcript::for_a_file(), bar(0, "{pos} messages exported"));
         let (mut count, mut receipts, mut earlier, mut forgotten) = (0, 0, 0, 0);
-        let source = OldReceipts::new(reader.client());
+        let source = OldReceipts::new(&reader, &room);
         while let Some(Page { stored, entries, items, .. }) = pages.next().await? {
             let names = context.room_names();
             for item in items {
@@ -153,7 +153,9 @@ async fn save_receipt(
 ) -> Result<bool, CommandError> {
     let Some(block) = reader.block(stored.sequence) else { return Ok(false) };
     let payloads = reader.receipt_payloads(room, stored, decrypted).await?;
-    let Some(receipt) = source.fetch(block, stored.position, payloads).await? else { return Ok(false) };
+    let Some(receipt) = source.fetch(stored.index, block, stored.position, payloads).await? else {
+        return Ok(false);
+    };
     write(&folder.join(format!("receipts/{}.json", stored.index)), receipt.to_json().as_bytes())?;
     Ok(true)
 }

@@ -88,7 +88,7 @@ pub(crate) struct Withdraw {
 }
 
 /// Accepts a URL, or a host name, which stands for its HTTPS address.
-fn web_url(text: &str) -> Result<String, String> {
+pub(super) fn web_url(text: &str) -> Result<String, String> {
     let url = if text.contains("://") { text.into() } else { format!("https://{text}") };
     let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).unwrap_or_default();
     if rest.is_empty() || rest.contains(|sign: char| sign == '#' || sign.is_whitespace()) {

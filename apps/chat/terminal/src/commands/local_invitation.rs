@@ -1,12 +1,10 @@
 //! How `outvote chat register` gets an invitation in a replica's or a moderator's directory.
 
+use super::owner_link::UnusedLink;
 use crate::context::{CommandContext, replica_keys};
 use crate::error::CommandError;
 use outvote::KeyPair;
-use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, LOBBY, Opens, ReadMark,
-    owner_link_operation,
-};
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, LOBBY, Opens, ReadMark};
 use outvote_chat_client::session::invitation_required;
 use outvote_operator::common::identities::Identities;
 use outvote_operator::common::output::note;
@@ -15,38 +13,39 @@ use outvote_types::WallTime;
 /// The lifetime of an invitation that `register` creates and redeems immediately.
 const INTERNAL_LINK_US: u64 = 3600 * 1_000_000;
 
-/// Returns the key of an invitation for the new user: the unused owner's invitation of a replica in
-/// this directory, or else a new one from a local user who may invite to the lobby.
+/// Returns the key of an invitation for the new user. It prefers the owner link of a replica in this
+/// directory that has no owner, then a link from a local user who may invite to the lobby. As a last
+/// resort, the new user replaces a replica's owner.
 pub(super) async fn local_invitation(context: &CommandContext) -> Result<KeyPair, CommandError> {
-    match replica_invitation(context).await? {
-        Some(link) => {
+    let mut last_resort = None;
+    for member in replica_keys(context.folder.path(), &context.folder.committee()?.committee) {
+        let link = UnusedLink::of(context, &member).await?;
+        if !link.has_owner {
             note(
                 "registering with the replica's owner invitation, which can be used only once and is meant for the \
                 replica's operator",
             );
-            Ok(link)
+            return registered(context, link).await;
         }
-        None => create_invitation(context).await?.ok_or_else(|| invitation_required().into()),
+        last_resort.get_or_insert(link);
     }
+    if let Some(link) = create_invitation(context).await? {
+        return Ok(link);
+    }
+    let link = last_resort.ok_or_else(invitation_required)?;
+    note(
+        "no user in this directory may invite people, so the new name replaces this replica's owner. To undo that, \
+         open the link from `outvote chat owner-link` as the former owner",
+    );
+    registered(context, link).await
 }
 
-async fn replica_invitation(context: &CommandContext) -> Result<Option<KeyPair>, CommandError> {
-    let committee = context.folder.committee()?.committee;
-    for member in replica_keys(context.folder.path(), &committee) {
-        let link = Invitation::of_machine(committee.cluster_id(), &member).ticket;
-        match context.invitation_status(&link).await?.state {
-            InvitationState::Open => {}
-            // The replica has only just started, or is not running.
-            InvitationState::Unknown => {
-                let now = WallTime(context.cluster_now_us().await);
-                let Some(opening) = owner_link_operation(&committee, &member, now) else { continue };
-                context.execute_plain(Some(&link), &opening).await?;
-            }
-            _ => continue,
-        }
-        return Ok(Some(link));
+/// Makes sure that the chat knows an owner link, and returns the link's key.
+async fn registered(context: &CommandContext, link: UnusedLink) -> Result<KeyPair, CommandError> {
+    if let Some(registration) = &link.registration {
+        context.execute_plain(Some(&link.invitation.ticket), registration).await?;
     }
-    Ok(None)
+    Ok(link.invitation.ticket)
 }
 
 async fn create_invitation(context: &CommandContext) -> Result<Option<KeyPair>, CommandError> {
@@ -72,6 +71,12 @@ async fn create_invitation(context: &CommandContext) -> Result<Option<KeyPair>, 
 async fn may_invite(inviter: &CommandContext) -> Result<bool, CommandError> {
     // Skip identities whose key cannot be read.
     let Ok(reader) = inviter.reader().await else { return Ok(false) };
+    // A replica's owner may invite to the lobby without a role in it.
+    if let Ok((ChatAnswer::Seats { seats }, _)) = reader.query(&ChatQuestion::Seats {}).await
+        && seats.iter().flat_map(|view| &view.owner).any(|owner| Some(&*owner.name) == inviter.chosen_name())
+    {
+        return Ok(true);
+    }
     let mark = ReadMark { room: LOBBY.into(), next: u64::MAX };
     match reader.query(&ChatQuestion::Summary { mark }).await {
         Ok((ChatAnswer::Summary { summary }, _)) => {

@@ -13,6 +13,7 @@ mod members;
 mod messages;
 mod notify;
 mod outgoing_file;
+mod owner_link;
 mod owners;
 mod picture;
 mod polls;

@@ -62,7 +62,7 @@ impl Show {
             (Some(block), Some(file)) => {
                 let payloads = reader.receipt_payloads(&room, &stored, &entry).await?;
                 let receipt =
-                    OldReceipts::new(reader.client()).fetch(block, entry.position, payloads).await?;
+                    OldReceipts::new(&reader, &room).fetch(index, block, entry.position, payloads).await?;
                 let receipt = receipt.ok_or_else(|| CommandError::failed(RECEIPT_FORGOTTEN))?;
                 files::replace(file, receipt.to_json().as_bytes())?;
                 format!("its receipt is in {}{}", file.display(), secret_hint(secret))

@@ -305,7 +305,7 @@ impl Import {
             if is_encrypted {
                 room::note_deleted(deleted.len());
             } else {
-                room::skip_deleted(&deleted, reader, &mut plan).await;
+                room::skip_deleted(&deleted, reader, &self.room, &mut plan).await;
             }
             summary.importer = Some(name.clone());
             let names = NickNames { own: [(name, key)].into(), ..NickNames::default() };

@@ -38,19 +38,19 @@ pub(super) struct Found {
 pub(super) struct Deleted {
     /// The index and commit time of each.
     all: BTreeSet<(u64, u64)>,
-    /// The block and position of those that the importer has posted.
-    own: BTreeMap<(u64, u64), (Sequence, u32)>,
+    /// The index, block and position of those that the importer has posted.
+    own: BTreeMap<(u64, u64), (u64, Sequence, u32)>,
 }
 
 impl Deleted {
     /// Removes from the plan the deleted messages that this directory has imported, and returns the
-    /// block and position of the importer's other deleted messages.
+    /// index, block and position of the importer's other deleted messages.
     pub(super) fn skip_recorded(
         mut self,
         session: &ChatSession,
         room: &str,
         plan: &mut ImportPlan,
-    ) -> Result<Vec<(Sequence, u32)>, CommandError> {
+    ) -> Result<Vec<(u64, Sequence, u32)>, CommandError> {
         Importer::skip_deleted(session, room, &mut self.all, plan)?;
         Ok(self.all.iter().filter_map(|message| self.own.get(message).copied()).collect())
     }
@@ -85,7 +85,7 @@ pub(super) async fn read(
         }
     }
     let (mut posted, mut deleted, mut forgotten) = (Posted::default(), Deleted::default(), 0);
-    let (receipts, mut too_old) = (OldReceipts::new(reader.client()), 0);
+    let (receipts, mut too_old) = (OldReceipts::new(reader, room), 0);
     let mut pages = Pages::latest(reader, room, None, u64::MAX).await?;
     while let Some(page) = pages.next().await? {
         for item in page.items {
@@ -99,7 +99,7 @@ pub(super) async fn read(
                 let place = (message.index, message.time_us);
                 let block = reader.block(message.sequence).filter(|_| importer == Some(&message.author));
                 deleted.all.insert(place);
-                deleted.own.extend(block.map(|block| (place, (block, message.position))));
+                deleted.own.extend(block.map(|block| (place, (message.index, block, message.position))));
             }
             let nick = message.nick.as_ref().unwrap_or(&message.author);
             forgotten += u64::from(message.is_deleted && reader.block(message.sequence).is_none());
@@ -151,17 +151,22 @@ pub(super) fn note_deleted(count: usize) {
 /// Removes from the plan the messages that were posted at these positions and later deleted.
 /// Replicas do not reveal their text, but they issue a receipt to a client that supplies the
 /// matching payload.
-pub(super) async fn skip_deleted(deleted: &[(Sequence, u32)], reader: &Reader, plan: &mut ImportPlan) {
-    let (receipts, mut unmatched, mut too_old) = (OldReceipts::new(reader.client()), deleted.len(), 0);
+pub(super) async fn skip_deleted(
+    deleted: &[(u64, Sequence, u32)],
+    reader: &Reader,
+    room: &str,
+    plan: &mut ImportPlan,
+) {
+    let (receipts, mut unmatched, mut too_old) = (OldReceipts::new(reader, room), deleted.len(), 0);
     for some in deleted.chunks(CONCURRENT_LOOKUPS) {
         if plan.messages() == 0 {
             return;
         }
         let (mut requests, payloads) = (JoinSet::new(), plan.payloads());
-        for &(block, position) in some {
+        for &(index, block, position) in some {
             let (receipts, payloads) = (receipts.clone(), payloads.clone());
             requests.spawn(async move {
-                timeout(RECEIPT_TIMEOUT, receipts.fetch(block, position, payloads)).await
+                timeout(RECEIPT_TIMEOUT, receipts.fetch(index, block, position, payloads)).await
             });
         }
         for receipt in requests.join_all().await.into_iter().flatten().flatten() {
@@ -188,8 +193,10 @@ pub(super) async fn skip_deleted(deleted: &[(Sequence, u32)], reader: &Reader, p
 /// Recovers a deleted message's text from its receipt, so that the import does not post it again.
 async fn deleted_text(reader: &Reader, receipts: &OldReceipts, message: &MessageItem) -> Option<String> {
     let client = reader.client();
-    let receipt =
-        receipts.fetch(reader.block(message.sequence)?, message.position, Vec::new()).await.ok()??;
+    let receipt = receipts
+        .fetch(message.index, reader.block(message.sequence)?, message.position, Vec::new())
+        .await
+        .ok()??;
     let proven = receipt.verify(&client.committee().committee).ok()?;
     match ChatOperation::decode(&proven.payload) {
         Ok(ChatOperation::Post { text, .. }) => Some(text),

@@ -171,6 +171,7 @@ export class Chat {
       ...this.unconfirmed.senderOptions(),
       previousCluster: clusterBefore(clusterId),
       isUpgrading: () => source.isUpgrading,
+      nonceAccess: () => source.ownNonceAccess(),
       onAgreed: (outcome, sending) => this.#agreed(outcome, sending),
     });
     this.#live = new Live(this, this.#statements, queryClient);

@@ -29,6 +29,8 @@ export type SenderSettings = Pick<
   indexOf?(request: OutgoingRequest): number | undefined;
   /** Returns true while the chat's rules are too old for this web app's operations. */
   isUpgrading?(): boolean;
+  /** Returns the query string with which the replicas reveal this key's nonce. */
+  nonceAccess?(): Promise<string>;
 };
 
 export class ChatSender {
@@ -43,7 +45,10 @@ export class ChatSender {
     options: SenderSettings,
   ) {
     const session = toHex((options.key ?? client.key).publicKey);
-    const nextNonce = async () => signedNonce(client.replicas, client.committee, session, await cluster.currentBlock());
+    const nextNonce = async () => {
+      const block = await cluster.currentBlock();
+      return signedNonce(client.replicas, client.committee, session, (await options.nonceAccess?.()) ?? '', block);
+    };
     const missed = new WeakMap<object, number>();
     this.#options = options;
     this.#sender = client.openSender({

@@ -183,7 +183,11 @@ async function night(world: World, room: string, evening: readonly string[]): Pr
  */
 async function prepareLies({ cluster, gateways: [honest, liar], browsers: [chromium, webKit] }: World): Promise<void> {
   const device = honest.submitted.at(-1)?.slice(0, 64) ?? '';
-  liar.oldNonces.set(device, await (await fetch(`${cluster.url(1)}/api/v1/nonces/${device}`)).text());
+  const token = await readFile(join(cluster.home(1), 'keys/http.token'), 'utf8');
+  const headers = { authorization: `Bearer ${token.trim()}` };
+  const attestations = await fetch(`${cluster.url(1)}/api/v1/nonces/${device}`, { headers });
+  expect(attestations.status).toBe(200);
+  liar.oldNonces.set(device, await attestations.text());
   await write(chromium, 'fake, because it was deleted');
   await read(webKit, 'fake, because');
   const index = await webKit.evaluate(

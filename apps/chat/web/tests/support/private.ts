@@ -32,6 +32,7 @@ export class PrivateCluster {
     const cluster = new PrivateCluster(await mkdtemp(join(tmpdir(), 'outvote-page-')), await freePorts(), count);
     try {
       await cluster.#begin('first', ...(count < 4 ? ['--mode', 'federated', '--replicas', String(count)] : []));
+      cluster.links = await Promise.all(cluster.#ids.map((id) => cluster.ownerLink(cluster.home(id), '--page', cluster.url(id))));
     } catch (error) {
       await cluster.stop();
       throw error;
@@ -79,7 +80,7 @@ export class PrivateCluster {
   }
 
   async #startAll(name: string): Promise<void> {
-    this.links = await Promise.all(this.#ids.map((id) => this.startReplica(this.home(id, name))));
+    await Promise.all(this.#ids.map((id) => this.startReplica(this.home(id, name))));
     const isReady = (id: number) =>
       fetch(`${this.url(id)}/readyz`).then(
         ({ ok }) => ok,
@@ -92,15 +93,20 @@ export class PrivateCluster {
     return join(this.folder, cluster, `replica-${id}`);
   }
 
-  /** Starts or restarts the replica in this directory, and returns its owner's link. */
-  async startReplica(home: string, ...options: string[]): Promise<string> {
+  /** Returns the link that lets the owner of the replica in this directory in. */
+  async ownerLink(home: string, ...options: string[]): Promise<string> {
+    return (await this.run('chat', 'owner-link', '--home', home, ...options)).split('\n')[0] ?? '';
+  }
+
+  /** Starts or restarts the replica in this directory. */
+  async startReplica(home: string, ...options: string[]): Promise<void> {
     await this.#stopReplica(home);
     const replica = spawn(Demo.program(), ['start', '--home', home, '--output', 'json', '--with-parent', ...options]);
     this.#replicas.set(home, replica);
     let stderr = '';
     replica.stderr.on('data', (data: Buffer) => (stderr = (stderr + data.toString()).slice(-5_000)));
-    return new Promise<string>((resolve, reject) => {
-      createInterface(replica.stdout).once('line', (line) => resolve((JSON.parse(line) as { link: string }).link));
+    return new Promise<void>((resolve, reject) => {
+      createInterface(replica.stdout).once('line', () => resolve());
       replica.once('exit', () => reject(new Error(`the replica in ${home} ended; it printed:\n${stderr}`)));
     });
   }

@@ -28,7 +28,7 @@ const everywhere = (response: unknown, status = 200) =>
   );
 
 test('a nonce needs the same value from f + 1 different members, for this session and a current block', async () => {
-  const nonce = (...attestations: unknown[]) => signedNonce(everywhere({ attestations }), committee, SESSION, 10);
+  const nonce = (...attestations: unknown[]) => signedNonce(everywhere({ attestations }), committee, SESSION, '', 10);
   const by = (id: number, value: number, sequence = 10) => attest(cluster, id, nonceOf(SESSION, value, sequence));
   const lie = by(0, 2 ** 40);
   assert.equal(await nonce(lie, by(1, 7), by(2, 7)), 7);

@@ -60,7 +60,7 @@ function checksAt(
     replicas: new Replicas([{ id: 1, url: 'http://127.0.0.1:4001' }], async () => Response.json({ attestations })),
     freshStatements: [executed, 0].map((block, replica) => ({ replica, executed: block })),
     cluster: { currentBlock: async () => 0 },
-    source: { mark: 0, nowUs: 1, askFresh: async () => people.bytes(), nameOf: async () => 'ada' },
+    source: { mark: 0, nowUs: 1, askFresh: async () => people.bytes(), nameOf: async () => 'ada', nonceAccess: async () => '' },
     rooms: { info: () => ({ access }) },
     lists: { fresh: async () => new DeviceChain(devicesOf) },
     encryption: { mayBeEncrypted: () => false },

@@ -114,7 +114,8 @@ impl Get {
             )),
             Err(_) | Ok(Err(ClientError::Deadline)) => Err(Failure::pending(
                 "the request has no outcome yet. An earlier request from the same client session may \
-                 still be missing, or the replicas may have deleted the request's block. Try again later",
+                 still be missing, or the replicas may have deleted the request's block. Try again later. \
+                 A private application, such as a chat outside the demo, never shows it to this command",
             )),
             Ok(Err(error)) => Err(error.into()),
         }
@@ -175,13 +176,21 @@ async fn wait_until_known_absent(
                 tokio::time::sleep(OUTCOME_TIMEOUT).await;
                 Failure::failed(
                     "the replicas hide this operation from anonymous clients, as they do for private \
-                     rooms and for every chat that is not a demo. If you can read the message, get its \
+                     rooms. If you can read the message, get its \
                      receipt with `outvote chat show ROOM NUMBER --receipt FILE`",
                 )
             }
             _ => std::future::pending().await,
         },
         Some(Err(ClientError::StreamGone { oldest })) => deleted(sequence, origin.number_of(oldest)),
+        Some(Err(ClientError::Refused { .. })) => {
+            // The news that the block is deleted would arrive during this pause.
+            tokio::time::sleep(OUTCOME_TIMEOUT).await;
+            Failure::failed(
+                "this application is private, so the replicas show no receipts to anonymous clients. In a \
+                 chat, get a message's receipt with `outvote chat show ROOM NUMBER --receipt FILE`",
+            )
+        }
         _ => std::future::pending().await,
     }
 }

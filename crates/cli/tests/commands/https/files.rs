@@ -39,7 +39,7 @@ fn a_certificate_from_files_is_served_announced_reloaded_and_remembered() {
         assert!(!body.contains("# TYPE"), "{path} has status {status}");
     }
     assert_mentions(&get(&mut plain(site.http).unwrap(), "/metrics", "Host: localhost").1, &["# TYPE"]);
-    replica.says(&["https://chat.test/#"]);
+    assert_mentions(&crate::door::owner_link(&site.stage, "net/replica-0"), &["https://chat.test/#"]);
     until_is(&"chat.test:443", || announced(site.http + 1));
 
     // Plain HTTP on the HTTPS port gets no response in HTTP.

@@ -32,7 +32,11 @@ fn the_recipe_for_a_tunnel_serves_the_web_app_and_doctor_checks_the_whole_path()
     let options = recipe("outvote start ").replace(LISTEN, &listen.to_string());
     let replica = site.start(&options.replace(HOST, &public.to_string()));
 
-    replica.says(&[&format!("https://{public}/#")]);
+    replica.says(&["serves"]);
+    assert_mentions(
+        &crate::door::owner_link(&site.stage, "net/replica-0"),
+        &[&format!("https://{public}/#")],
+    );
     site.connect("127.0.0.1", &root);
     let phone = || connect(public.port(), "127.0.0.1", &root).unwrap();
     assert_eq!(get(&mut phone(), "/", &format!("Host: {public}")).0, 200);

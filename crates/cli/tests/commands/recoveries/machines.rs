@@ -100,8 +100,8 @@ impl World {
             ids,
             log,
         };
-        for machine in &world.machines {
-            crate::door::until_link_is_open(machine.says(&["http://", "/#"]).trim(), world.ports());
+        for dir in &world.dirs {
+            crate::door::until_owner_link_is_open(&world.stage, dir, world.ports());
         }
         world.chat(ADA, "register ada");
         world.model.people.entry(ADA).or_default();

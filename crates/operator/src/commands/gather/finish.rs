@@ -14,6 +14,7 @@ use outvote::replica::status::ChangeStatus;
 use outvote::{CommitteeFile, Digest, NodeHandle};
 use outvote_types::{Epoch, SignedChange};
 use serde_json::{Value, json};
+use std::io::{IsTerminal as _, stdout};
 use std::path::Path;
 use std::time::Instant;
 
@@ -89,8 +90,8 @@ pub(super) async fn report_single_replica(
     context: &Context<'_>,
     replica: &StartedReplica,
 ) -> Result<(), Failure> {
-    let mut event = json!({"event": "started"});
-    let later = match add_owner_link(context, replica, &mut event).await {
+    let event = json!({"event": "started"});
+    let later = match describe_owner_link(context, replica).await {
         Some(_) => " Your own link into it follows when the others have joined.",
         None => "",
     };
@@ -105,8 +106,8 @@ pub(super) async fn report_membership(
     context.dir.forget_token()?;
     outvote_node::succession::clean_up(&context.dir.home);
     install_latest_committee(&context.dir.home);
-    let (mut event, text) = describe_membership(context, replica.handle.committee())?;
-    let link = add_owner_link(context, replica, &mut event).await.map(|message| {
+    let (event, text) = describe_membership(context, replica.handle.committee())?;
+    let link = describe_owner_link(context, replica).await.map(|message| {
         format!("\n{message}\n{}", super::phones::advice(&context.dir.home, replica.handle.committee()))
     });
     let backup = "To keep the data safe, run `outvote backup DIR`, or set backup.dir for a daily backup.";
@@ -129,17 +130,12 @@ fn describe_membership(context: &Context<'_>, file: &CommitteeFile) -> Result<(V
     Ok((event, format!("This machine is {role}. The cluster is {mode}: {quorum}.")))
 }
 
-/// Adds the link with which the owner signs in to the application to an event, and returns the
-/// message that presents it.
-async fn add_owner_link(
-    context: &Context<'_>,
-    replica: &StartedReplica,
-    event: &mut Value,
-) -> Option<String> {
+/// Returns the text that leads the owner into the application. It contains the link only on a
+/// terminal, because other output may be logged.
+async fn describe_owner_link(context: &Context<'_>, replica: &StartedReplica) -> Option<String> {
     let StartedReplica { handle, own, network, .. } = replica;
     let invitation = context.hooks.owner_invitation(handle, own, network).await?;
-    (event["link"], event["public_link"]) = (json!(invitation.local), json!(invitation.public));
-    Some(invitation.message)
+    Some(if stdout().is_terminal() { invitation.secret } else { invitation.advice })
 }
 
 /// Returns true if the owner wants the replica to run as a service.

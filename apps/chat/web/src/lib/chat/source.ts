@@ -225,6 +225,16 @@ export class ChatSource {
       : `&reader=${toHex(this.#signer.publicKey)}`;
   }
 
+  /** Returns the query string with which the holder of a key may learn its nonce. */
+  async ownNonceAccess(signer?: Signer): Promise<string> {
+    return this.#isDemo ? '' : `?question=${toHex(await this.#sign({ kind: 'rules' }, signer))}`;
+  }
+
+  /** Returns the query string with which a room's reader may learn the nonces of its writers. */
+  async nonceAccess(room: string): Promise<string> {
+    return this.#isDemo ? '' : `?question=${toHex(await this.#sign({ kind: 'room', room }))}`;
+  }
+
   /** Returns the signed query that authorises the transfer of a blob. */
   async blobAccess(id: string): Promise<string> {
     return toHex(await this.#sign({ kind: 'blob', id }));

@@ -82,13 +82,18 @@ export class Checks {
    */
   async contentOf({ device, nonce, room, content }: UnconfirmedRequest, user: string, isShown = false): Promise<string | null> {
     try {
-      const [next, isDevice, mayWrite, plain] = await Promise.all([
-        this.#once(`nonce ${device}`, () => this.#nextNonce(device)),
+      const nextNonce = this.#once(`nonce ${device} ${room}`, () => this.#nextNonce(device, room));
+      const [isDevice, mayWrite, plain] = await Promise.all([
         this.#once(`device ${device}`, () => this.#isDevice(user, device)),
         this.#once(`member ${user} ${room}`, () => this.#mayWrite(user, room)),
         content && this.#decrypt(room, content, { user, device }, isShown),
       ]);
-      return nonce >= next && nonce < next + NONCE_WINDOW && isDevice && mayWrite && plain !== null ? toHex(plain) : null;
+      // Replicas reveal a nonce only if its device may write in the room.
+      if (!isDevice || !mayWrite || plain === null) {
+        return null;
+      }
+      const next = await nextNonce;
+      return nonce >= next && nonce < next + NONCE_WINDOW ? toHex(plain) : null;
     } catch (error) {
       if (error instanceof RejectedError || error instanceof DeviceChainError) {
         return null;
@@ -97,7 +102,7 @@ export class Checks {
     }
   }
 
-  async #nextNonce(device: string): Promise<number> {
+  async #nextNonce(device: string, room: string): Promise<number> {
     const chat = this.#chat;
     const [mark, keys] = [await chat.cluster.currentBlock(), keysOf(chat.committee)];
     // With `f + 1` replicas running, one liar decides the mark, and could replay an honest
@@ -106,7 +111,7 @@ export class Checks {
     const markOf = (signer: string) => Math.max(mark, executed.get(signer) ?? Infinity);
     // Later queries must see what the used nonces have written.
     const onBlock = (block: number) => chat.reached({ sequence: BigInt(block) });
-    const next = await signedNonce(chat.replicas, chat.committee, device, markOf, onBlock);
+    const next = await signedNonce(chat.replicas, chat.committee, device, await chat.source.nonceAccess(room), markOf, onBlock);
     if (next === null) {
       throw new Error('too few machines are responding');
     }

@@ -55,6 +55,7 @@ async function senderOf(chat: Chat, key: SigningKey): Promise<ChatSender> {
   const sender = new ChatSender(chat.client, chat.cluster, {
     key,
     isUpgrading: () => chat.isUpgrading,
+    nonceAccess: () => chat.source.ownNonceAccess(key),
     onAgreed: ({ verdict }) => chat.reached(verdict),
   });
   await sender.resume();

@@ -126,7 +126,7 @@ export class Unconfirmed {
     const { committee, device, replicas, source } = this.#chat;
     const block = source.mark;
     if (block !== this.#executed.block) {
-      const below = await signedNonce(replicas, committee, device, block);
+      const below = await signedNonce(replicas, committee, device, await source.ownNonceAccess(), block);
       this.#executed = below === null ? this.#executed : { below, block };
     }
   });
