@@ -7,9 +7,11 @@
   import { leave } from '../state/moderation.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { heldChange } from '../state/held-change.svelte.ts';
   import { Members } from '../state/members.svelte.ts';
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
+  import CancelButton from './CancelButton.svelte';
   import Dialog from './Dialog.svelte';
   import Avatar from './Avatar.svelte';
   import PersonName from './PersonName.svelte';
@@ -39,6 +41,9 @@
   async function submit(event: SubmitEvent) {
     event.preventDefault();
     isBusy = true;
+    if (!(await heldChange.untilConnected(chat))) {
+      return;
+    }
     errorText = await leave(chat, room, successor);
     isBusy = false;
   }
@@ -66,7 +71,7 @@
     <p class={{ 't13 dim': candidates.length > 0 }}>{after}</p>
     {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">
-      <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+      <CancelButton {isBusy} onclick={() => view.dismiss()} />
       <button class="btn main" disabled={isBusy || (info?.role === 'owner' && !members.isKnown)}>Leave</button>
     </div>
   </form>

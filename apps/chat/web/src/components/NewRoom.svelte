@@ -3,8 +3,10 @@
   import { escapeName, typedName } from '../lib/text/escape.ts';
   import { submitOperation } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { heldChange } from '../state/held-change.svelte.ts';
   import { createEncryptedRoom } from '../state/encryption/inviting.ts';
   import { view } from '../state/view.svelte.ts';
+  import CancelButton from './CancelButton.svelte';
   import Dialog from './Dialog.svelte';
 
   const chat = getChat();
@@ -21,6 +23,9 @@
       return;
     }
     [isBusy, errorText] = [true, ''];
+    if (!(await heldChange.untilConnected(chat))) {
+      return;
+    }
     if (access === 'invite-only') {
       ({ room, errorText } = await createEncryptedRoom(chat, { title: room, sign: '', hue: null }));
     } else {
@@ -56,7 +61,7 @@
     </fieldset>
     {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">
-      <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+      <CancelButton {isBusy} onclick={() => view.dismiss()} />
       <button class="btn main" disabled={isBusy}>Create room</button>
     </div>
   </form>

@@ -15,6 +15,7 @@
   import { view } from '../state/view.svelte.ts';
   import BlockChoice from './BlockChoice.svelte';
   import Choice from './Choice.svelte';
+  import CancelButton from './CancelButton.svelte';
   import Dialog from './Dialog.svelte';
   import Avatar from './Avatar.svelte';
   import PersonName from './PersonName.svelte';
@@ -199,7 +200,7 @@
         </p>
       {/if}
       <div class="ends">
-        <button type="button" class="btn" onclick={() => ask('first')}>Cancel</button>
+        <CancelButton {isBusy} onclick={() => ask('first')} />
         <button class="btn main" disabled={isBusy}>
           <span class="cut">
             {{ role: 'Save', stop: `Mute ${name}`, out: `Remove ${name}`, history: 'Share', without: 'Open the new room' }[step]}

@@ -5,8 +5,10 @@
   import { escapeName, typedName } from '../lib/text/escape.ts';
   import { submitOperation } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { heldChange } from '../state/held-change.svelte.ts';
   import { nameEncryptedRoom } from '../state/encryption/inviting.ts';
   import { view } from '../state/view.svelte.ts';
+  import CancelButton from './CancelButton.svelte';
   import Dialog from './Dialog.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
   import Avatar from './Avatar.svelte';
@@ -51,6 +53,9 @@
     const appearance = { title: title === plain && !isRoomEncrypted ? '' : title, sign, hue };
     const isSame = appearance.title === (before?.title ?? '') && sign === (before?.sign ?? '') && hue === (before?.hue ?? null);
     isBusy = true;
+    if (!(await heldChange.untilConnected(chat))) {
+      return;
+    }
     errorText = isSame
       ? ''
       : await (isRoomEncrypted
@@ -116,7 +121,7 @@
       </fieldset>
       {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
       <div class="ends">
-        <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+        <CancelButton {isBusy} onclick={() => view.dismiss()} />
         <button class="btn main" disabled={isBusy}>Save</button>
       </div>
     </form>

@@ -3,10 +3,12 @@
   import { list } from '../lib/text/english.ts';
   import { report, reportRecipients } from '../state/moderation.ts';
   import { getChat } from '../state/context.ts';
+  import { heldChange } from '../state/held-change.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import BlockChoice from './BlockChoice.svelte';
   import Choice from './Choice.svelte';
+  import CancelButton from './CancelButton.svelte';
   import Dialog from './Dialog.svelte';
   import Thumbnail from './media/Thumbnail.svelte';
   import Excerpt from './Excerpt.svelte';
@@ -41,6 +43,9 @@
   async function send(event: SubmitEvent) {
     event.preventDefault();
     isBusy = true;
+    if (!(await heldChange.untilConnected(chat))) {
+      return;
+    }
     notified = await report(chat, room, item, reason);
     isBusy = false;
   }
@@ -74,7 +79,7 @@
           : 'That did not work. Try again in a moment.'}
       </p>
       <div class="ends">
-        <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+        <CancelButton {isBusy} onclick={() => view.dismiss()} />
         <button class="btn main" disabled={isBusy}>Send report</button>
       </div>
     </form>

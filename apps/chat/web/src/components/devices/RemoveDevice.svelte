@@ -6,6 +6,7 @@
   import { getChat } from '../../state/context.ts';
   import { revokeDevices } from '../../state/devices/changes.ts';
   import { view } from '../../state/view.svelte.ts';
+  import CancelButton from '../CancelButton.svelte';
   import Dialog from '../Dialog.svelte';
 
   const chat = getChat();
@@ -63,7 +64,7 @@
   {/if}
   {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
   <div class="ends">
-    <button class="btn" onclick={() => view.dismiss()}>Cancel</button>
+    <CancelButton {isBusy} onclick={() => view.dismiss()} />
     <button class="btn main" disabled={isBusy} onclick={remove}>Remove {noun}</button>
   </div>
 </Dialog>

@@ -5,10 +5,12 @@
   import { escapeName, typedName } from '../../lib/text/escape.ts';
   import { prepareProfilePicture } from '../../lib/user-profiles/picture.ts';
   import { getChat } from '../../state/context.ts';
+  import { heldChange } from '../../state/held-change.svelte.ts';
   import { pictureUrl } from '../../state/user-profiles/pictures.ts';
   import type { UserProfiles } from '../../state/user-profiles/user-profiles.svelte.ts';
   import { view } from '../../state/view.svelte.ts';
   import Avatar from '../Avatar.svelte';
+  import CancelButton from '../CancelButton.svelte';
   import Dialog from '../Dialog.svelte';
 
   const chat = getChat();
@@ -55,6 +57,9 @@
     // The user may close the dialog while the change waits, which clears the prop.
     const target = profiles;
     isBusy = true;
+    if (!(await heldChange.untilConnected(chat))) {
+      return;
+    }
     errorText = change.displayName ? await target.checkDisplayName(displayName) : '';
     if (errorText === '' && Object.keys(change).length > 0) {
       errorText = await target.change(change);
@@ -109,7 +114,7 @@
     </p>
     {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">
-      <button type="button" class="btn" onclick={() => (view.dialog = { kind: 'profile' })}>Cancel</button>
+      <CancelButton {isBusy} onclick={() => (view.dialog = { kind: 'profile' })} />
       <button class="btn main" disabled={isBusy}>Save</button>
     </div>
   </form>
