@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { findDate } from '../lib/chat/find-date.ts';
+  import { findDate, startOfDayUs } from '../lib/chat/find-date.ts';
   import { getChat } from '../state/context.ts';
 
   const chat = getChat();
@@ -26,7 +26,10 @@
     const index = await findDate(chat.source, room, { from: floor, end: nextIndex }, day).catch(() => null);
     status = index === null ? 'failed' : 'idle';
     if (index !== null && isMounted) {
-      jump(index);
+      // If the day has no confirmed message yet, it may begin among the unconfirmed ones.
+      const isAtEnd = index > (chat.rooms.room(room).entries.recent.findLast(({ kind }) => kind === 'message')?.index ?? -1);
+      const waiting = isAtEnd ? chat.unconfirmed.unsettledIn(room).waiting : [];
+      jump((waiting.find(({ timeUs }) => timeUs >= startOfDayUs(day)) ?? waiting.at(-1))?.index ?? index);
     }
   }
 </script>

@@ -1,6 +1,7 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
   import { placeIn } from '../lib/chat/invitation.ts';
+  import { isProvisional } from '../lib/chat/order.ts';
   import type { Appearance } from '../lib/chat/rooms.ts';
   import { MAX_ROOMS } from '../lib/chat/source.ts';
   import { excerpt } from '../lib/chat/text.ts';
@@ -87,7 +88,7 @@
             go: () => write(key),
           })),
   );
-  const searching = new Searching(chat.rooms, chat.source);
+  const searching = new Searching(chat.rooms, chat.source, (room) => chat.unconfirmed.unsettledIn(room));
   let isSearching = $derived(searched.length >= 2);
   let matches = $derived(searching.matches.filter(({ key }) => !blocked.has(key)));
   let shownMatches = $state(MAX_MESSAGES);
@@ -104,7 +105,8 @@
         chat.people.shown(key, author) || 'Somebody',
       );
       const title = shownTitle(chat, chat.rooms.info(room) ?? { name: room, direct: null });
-      const about = `${sender} in ${title}, ${originalTimeUs === null ? fullTime(timeUs) : originalTime(originalTimeUs)}`;
+      const time = originalTimeUs === null ? fullTime(timeUs) : originalTime(originalTimeUs);
+      const about = `${isProvisional(index) ? 'Unconfirmed: ' : ''}${sender} in ${title}, ${time}`;
       const label = withIsolatedMentions(excerpt(text, findIn(text, searched)?.start ?? 0));
       return {
         id: `message ${room} ${index}`,

@@ -103,9 +103,9 @@ export function sendDraft(chat: Chat, room: Room, written: string): void {
  */
 export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[], written: string): Promise<void> {
   const { composer } = room;
-  files
-    .slice(0, 1)
-    .forEach((first) => ([first.text, first.reply] = [wellFormed(written), quoteOf(chat, room, composer.reply).reply]));
+  // A provisional index stays, and is looked up when the upload has ended.
+  const quote = quoteOf(chat, room, composer.reply).reply ?? composer.reply;
+  files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), quote]));
   [composer.attached, composer.leaving] = [
     composer.attached.filter((one) => !files.includes(one)),
     [...composer.leaving, ...files],

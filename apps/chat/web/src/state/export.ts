@@ -7,7 +7,8 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { formatJson, toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
 import type { FileReference } from '../lib/chat/content.ts';
-import { messageJson, transcript } from '../lib/chat/export-format.ts';
+import { filePath, messageJson, transcript } from '../lib/chat/export-format.ts';
+import { NAME_REACH } from '../lib/chat/order.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import { saveBytes } from '../lib/browser/save.ts';
 import { type ExportedPoll, exportPoll } from '../lib/polls/export.ts';
@@ -16,6 +17,7 @@ import { list, plural } from '../lib/text/english.ts';
 import { crc32, zip, type ZipEntry } from '../lib/encoding/zip.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
+import { asDeleted } from './unconfirmed/waiting-row.ts';
 
 /** The number of messages whose files and receipts are fetched concurrently. */
 const AT_ONCE = 8;
@@ -26,11 +28,17 @@ const AT_ONCE = 8;
  */
 export async function exportRoom(chat: Chat, name: string, title: string, onProgress: (text: string) => void): Promise<string> {
   const room = chat.rooms.copyOf(name);
+  // These come first, so that a message that is confirmed meanwhile is in at least one of the lists.
+  const { waiting, withdrawn } = chat.unconfirmed.unsettledIn(name);
   await room.refresh();
   if (room.error !== '' || !(await room.reach(0))) {
     throw new Error('nothing was saved: some messages could not be loaded. Try again');
   }
-  const { items } = room;
+  const items = room.items.map((item) => (item.kind === 'message' && withdrawn.includes(item.index) ? asDeleted(item) : item));
+  const confirmedIds = new Set(waiting.length === 0 ? [] : items.slice(-NAME_REACH).map(({ index }) => room.entries.idOf(index)));
+  const unconfirmed = waiting
+    .filter((row) => !confirmedIds.has(row.waiting.id))
+    .map((row) => ({ ...row, author: chat.people.nameOf(row.key) || 'Somebody' }));
   const messages = items.filter((item) => item.kind === 'message');
   const undeleted = messages.filter(({ isDeleted }) => !isDeleted);
   const [files, receipts]: [(ZipEntry | null)[], (ZipEntry | null)[]] = [[], []];
@@ -56,21 +64,19 @@ export async function exportRoom(chat: Chat, name: string, title: string, onProg
       }
     }
   }
-  const asSaved = (item: MessageItem) => ({
-    ...item,
-    file: item.file && { ...item.file, file: saved.get(item.index) ?? item.file.file },
-  });
   // `outvote chat import` creates an encrypted room unless the export says that it was public.
   const access = chat.rooms.info(name)?.access === 'public' && !chat.encryption.isRoomEncrypted(name) ? 'public' : 'invite-only';
   const json = {
     access,
-    messages: messages.map((item) => messageJson(name, asSaved(item), room.entries.at(item.index)?.entry, polls.get(item.index))),
+    messages: messages.map((item) =>
+      messageJson(name, item, room.entries.at(item.index)?.entry, polls.get(item.index), saved.get(item.index)),
+    ),
   };
   const entries = [
-    { name: 'messages.txt', content: transcript(items, polls) },
+    // Only the transcript has the unconfirmed messages, because an import would post them again.
+    { name: 'messages.txt', content: transcript([...items, ...unconfirmed], polls) },
     { name: 'messages.json', content: `${JSON.stringify(json, null, 2)}\n` },
-    // Remove duplicates, because several messages can refer to the same file.
-    ...new Map([...files, ...receipts].flatMap((entry) => (entry === null ? [] : [[entry.name, entry] as const]))).values(),
+    ...[...files, ...receipts].filter((entry) => entry !== null),
   ];
   saveBytes(zip(entries), `${title.replace(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');
   const locked = messages.filter(({ index }) => room.entries.at(index)?.entry.locked !== undefined).map(() => null);
@@ -100,13 +106,13 @@ function fileOf(
   if (file.blob !== undefined) {
     const entry = ({ hash, ...content }: SavedBlob) => {
       saved.set(index, hash);
-      return { name: `files/${hash}`, content };
+      return { name: filePath(index, file), content };
     };
     return [downloadBlob(chat, room, file).then(entry, () => null)];
   }
   const entry = (content: Uint8Array) => {
     saved.set(index, file.key === undefined ? file.file : toHex(digest(content)));
-    return { name: `files/${saved.get(index)}`, content };
+    return { name: filePath(index, file), content };
   };
   return [chat.attachments.bytes(room.name, key, file).then(entry, () => null)];
 }

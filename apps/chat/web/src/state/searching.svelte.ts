@@ -6,6 +6,7 @@
 import { type Budget, type Found, isMatch, RoomSearch, searchable } from '../lib/chat/room-search.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { isAccessDenied, type ChatSource } from '../lib/chat/source.ts';
+import type { MessageItem } from '../lib/chat/timeline.ts';
 import { coalesced } from 'outvote-client/browser';
 import type { Rooms } from './rooms.svelte.ts';
 
@@ -18,12 +19,16 @@ const [MAX_FAILURES, PAUSE_MS] = [5, 500];
 
 type Task = { search: RoomSearch; failures: number; isClosed: boolean; keyArrivals: number };
 
+/** What the conversation shows of a room beyond its confirmed entries (U4, U13). */
+export type Unsettled = (room: string) => { waiting: readonly MessageItem[]; withdrawn: readonly number[] };
+
 export class Searching {
   isBusy = $state(false);
   /** Whether the user has asked to search all messages. */
   isExhaustive = $state(false);
   readonly #rooms: Rooms;
   readonly #source: ChatSource;
+  readonly #unsettled: Unsettled;
   readonly #budget: Budget;
   readonly #tasks = new Map<string, Task>();
   /** Replaced whenever a task changes, so that the getters are reactive. */
@@ -32,7 +37,8 @@ export class Searching {
   #isStopped = false;
   #isOver = false;
 
-  constructor(rooms: Rooms, source: ChatSource, cacheBytes = CACHE_BYTES) {
+  constructor(rooms: Rooms, source: ChatSource, unsettled: Unsettled, cacheBytes = CACHE_BYTES) {
+    this.#unsettled = unsettled;
     [this.#rooms, this.#source, this.#budget] = [rooms, source, { bytes: cacheBytes }];
   }
 
@@ -57,8 +63,14 @@ export class Searching {
       .filter(({ name }) => !searches.some(({ room, from, end }) => room === name && from < end))
       .flatMap(({ name, items }) => items.flatMap((item) => (item.kind === 'message' ? searchable(name, item) : [])))
       .filter((message) => isMatch(message, this.#query));
+    const unsettled = new Map(this.#wanted.map(({ name }) => [name, this.#unsettled(name)]));
+    const waiting = [...unsettled]
+      .flatMap(([name, room]) => room.waiting.map((item) => searchable(name, item)))
+      .filter((message) => isMatch(message, this.#query));
     return loaded
       .concat(...searches.map(({ matches }) => [...matches.values()]))
+      .filter(({ room, index }) => unsettled.get(room)?.withdrawn.includes(index) !== true)
+      .concat(waiting)
       .sort((a, b) => b.timeUs - a.timeUs || b.index - a.index);
   }
 

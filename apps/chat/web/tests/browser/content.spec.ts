@@ -305,7 +305,7 @@ test('a room is saved as a folder, with its files and a receipt for each message
   for (const part of [
     'messages.txt',
     'ada: [file jelly.txt] two',
-    'files/',
+    'files/1-jelly.txt',
     'quinces',
     'messages.json',
     'receipts/0.json',

@@ -52,7 +52,8 @@ test('the web app exports the same folder as `chat export`, without deleted cont
   const exported = (name: string) => readFileSync(join(folder, name), 'utf8');
   expect(JSON.parse(String(saved.get('messages.json')))).toEqual(JSON.parse(exported('messages.json')));
   expect(String(saved.get('messages.txt'))).toBe(exported('messages.txt'));
-  const [file = ''] = [...saved.keys()].filter((name) => name.startsWith('files/'));
+  expect(exported('messages.txt')).toMatch(new RegExp(`^#${jar} .* the jar$[^]*~ \\(to message ${jar}\\)`, 'm'));
+  const file = `files/${jar}-jar.gif`;
   expect([saved.get(file), readFileSync(join(folder, file))]).toEqual([gif(2), gif(2)]);
   expect([...saved.keys()].filter((name) => name.startsWith('receipts/'))).toEqual(
     [jar, answer].map((at) => `receipts/${at}.json`),

@@ -40,6 +40,7 @@ async function setUp(file = FILE, timing = {}) {
     client: replicas.client(timing),
     committee: replicas.cluster.committee,
     pendingMessages: () => [],
+    confirmedIndex: (_, index) => Promise.resolve(index),
     async ask({ kind }) {
       if (kind === 'blob' && chat.blob === 'gone') {
         throw rejection('no-such-blob');

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { filePath } from '../../src/lib/chat/export-format.ts';
 import { crc32 } from 'node:zlib';
 import { asLetters, fileName, prefersPastedText } from '../../src/lib/media/files.ts';
 import { hasCameraMetadata, isAnimatedAvif, mediaOf, stripped } from '../../src/lib/pictures/formats.ts';
@@ -109,4 +110,13 @@ test('a JPEG loses the thumbnail in its JFIF header', () => {
   const jpeg = (thumbnail: number[]) =>
     new Uint8Array([0xff, 0xd8, 0xff, 0xe0, 0, 14 + thumbnail.length, ...header, ...thumbnail, 0xff, 0xd9]);
   assert.deepEqual(stripped(jpeg([1, 1, 7, 8, 9]))?.bytes, jpeg([0, 0]));
+});
+
+test('an exported file keeps its name and ending, and stays in its folder', () => {
+  const path = (name: string, media = '') => filePath(7, { name, media });
+  assert.deepEqual(
+    [path('Plan (2).pdf'), path('jar', 'image/gif'), path('../../a\\b:c'), path('a\u202efdp.exe'), path('..')],
+    ['files/7-Plan (2).pdf', 'files/7-jar.gif', 'files/7-_.._a_b_c', 'files/7-a_fdp.exe', 'files/7-file'],
+  );
+  assert.equal(path(`${'界'.repeat(75)}.txt`), `files/7-${'界'.repeat(66)}.txt`);
 });

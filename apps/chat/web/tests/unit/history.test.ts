@@ -6,7 +6,8 @@ import { toHex, Writer } from 'outvote-client/encoding';
 import type { EntryPage } from '../../src/lib/chat/responses.ts';
 import { encodeContent, FIRST_NOTE } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
-import { findDate } from '../../src/lib/chat/find-date.ts';
+import { transcript } from '../../src/lib/chat/export-format.ts';
+import { findDate, startOfDayUs } from '../../src/lib/chat/find-date.ts';
 import type { Range } from '../../src/lib/chat/queries.ts';
 import type { ChatSource } from '../../src/lib/chat/source.ts';
 import type { MessageItem } from '../../src/lib/chat/timeline.ts';
@@ -16,6 +17,7 @@ import type { RoomServices } from '../../src/state/room-services.ts';
 import { Room } from '../../src/state/room.svelte.ts';
 import type { Rooms } from '../../src/state/rooms.svelte.ts';
 import { Searching } from '../../src/state/searching.svelte.ts';
+import { waitingRow } from '../../src/state/unconfirmed/waiting-row.ts';
 
 // Outside a browser these values need no reactivity.
 const plain = (value: unknown) => value;
@@ -25,15 +27,18 @@ const HOUR_US = 3_600e6;
 const text = (words: string, originalTimeUs: number | null = null) =>
   encodeContent({ kind: 'text', text: words, reply: null, originalTimeUs });
 const edit = (index: number, words: string) => encodeContent({ kind: 'edit', index, text: words });
+const settled = () => ({ waiting: [], withdrawn: [] });
+const delayed = (words: string, writtenUs: number) =>
+  encodeContent({ kind: 'text', text: words, reply: null, originalTimeUs: null, writtenUs });
 const reaction = (index: number) => encodeContent({ kind: 'reaction', index, symbol: 'x', isOn: true });
 
 /** A room on a replica. "Encryption" prepends the outer kind, which the opener removes again. */
 function encryptedRoom(count: number, contentAt = (index: number) => text(`line ${index}`), pageLimit = 500) {
   const stored: Entry[] = [];
   const world = { requests: 0, decrypted: 0, keysFrom: 0, keyArrivals: 0, isOffline: false };
-  const put = (index: number, content: Uint8Array) => {
+  const put = (index: number, content: Uint8Array, timeUs = index) => {
     const outer = content[0] === FIRST_NOTE ? '' : content[0] === 0 ? '04' : '05';
-    const place = { room: 'r', index, sequence: index, position: 0, timeUs: index };
+    const place = { room: 'r', index, sequence: index, position: 0, timeUs };
     stored[index] = { ...place, author: 'ada', key: 'aa', notify: [], content: outer + toHex(content), isHidden: false };
   };
   const hide = (index: number) => {
@@ -197,11 +202,56 @@ test('a date is found with a few requests, by the original time of imported mess
   assert.deepEqual([await find('2019-05-05'), await find('2020-01-01'), await find('2030-01-01')], [0, 0, 19_999]);
 });
 
+/** Two messages that were written before midnight are confirmed in the morning. One still waits. */
+function roomAfterNight() {
+  const midnightUs = startOfDayUs('2027-01-05');
+  const world = encryptedRoom(0);
+  world.put(0, text('tea at noon'), midnightUs - 12 * HOUR_US);
+  world.put(1, delayed('tea at night', midnightUs - 2 * HOUR_US), midnightUs + 7 * HOUR_US);
+  world.put(2, delayed('tea, withdrawn', midnightUs - HOUR_US), midnightUs + 7 * HOUR_US);
+  world.put(3, text('good morning'), midnightUs + 8 * HOUR_US);
+  world.put(4, delayed('a false claim', 1), midnightUs + 9 * HOUR_US);
+  const message = { room: 'r', key: 'bb', timeUs: midnightUs + 10 * HOUR_US, notify: [], content: toHex(text('more tea?')) };
+  return { ...world, midnightUs, waiting: { ...waitingRow(message, {}, null), author: 'ben' } };
+}
+
+test('a day begins after the messages that were written in the night before it', async () => {
+  const { source } = roomAfterNight();
+  assert.equal(await findDate(source, 'r', { from: 0, end: 5 }, '2027-01-05'), 3);
+});
+
+test('the search has the time of writing, finds unconfirmed messages and skips withdrawn ones', async () => {
+  const { rooms, source, midnightUs, waiting } = roomAfterNight();
+  const searching = new Searching(rooms, source, () => ({ waiting: [waiting], withdrawn: [2] }));
+  await searching.setQuery('tea');
+  assert.deepEqual(
+    searching.matches.map((match) => `${match.text} ${(match.timeUs - midnightUs) / HOUR_US}`),
+    ['more tea? 10', 'tea at night -2', 'tea at noon -12'],
+  );
+});
+
+test('a transcript numbers its messages, dates the delayed ones and marks the unconfirmed ones', async () => {
+  const { room, waiting, message, midnightUs } = roomAfterNight();
+  await room.refresh();
+  const utc = (hours: number) => new Date((midnightUs + hours * HOUR_US) / 1_000).toISOString();
+  const lines = transcript([message(1), { ...waiting, reply: 1 }]).split('\n');
+  assert.deepEqual(
+    lines.filter((line) => /^(?!---)./.test(line)),
+    [
+      `#1 ${utc(7).slice(11, 16)} ada: tea at night`,
+      `  ~ (written ${utc(-2).slice(0, 10)} ${utc(-2).slice(11, 16)})`,
+      `${utc(10).slice(11, 16)} ben: more tea?`,
+      '  ~ (to message 1)',
+      '  ~ (not confirmed yet)',
+    ],
+  );
+});
+
 test('one request searches the whole room, which can be stopped and needs no second reading', async () => {
   const { room, rooms, source, world, put } = encryptedRoom(25_000);
   put(20_000, edit(3, 'an aardvark'));
   put(24_000, text('another aardvark'));
-  const searching = new Searching(rooms, source);
+  const searching = new Searching(rooms, source, settled);
   await searching.setQuery('aardvark');
   assert.deepEqual([found(searching), searching.unfinished.length], [['another aardvark'], 1]);
   const stopped = searching.searchAll();
@@ -222,7 +272,7 @@ test('one request searches the whole room, which can be stopped and needs no sec
 
 test('a search whose cache is full still finds old messages, and keeps a limited number', async () => {
   const { rooms, source } = encryptedRoom(6_000);
-  const searching = new Searching(rooms, source, 10_000);
+  const searching = new Searching(rooms, source, settled, 10_000);
   await searching.setQuery('line');
   assert.equal(searching.matches.length, 2_000);
   await searching.setQuery('line 7');
@@ -231,7 +281,7 @@ test('a search whose cache is full still finds old messages, and keeps a limited
 
 test('a search follows new messages, edits and deletions', async () => {
   const { rooms, source, append, hide } = encryptedRoom(3);
-  const searching = new Searching(rooms, source);
+  const searching = new Searching(rooms, source, settled);
   await searching.setQuery('line');
   append(text('line 3'));
   append(edit(1, 'changed'));
@@ -245,7 +295,7 @@ test('a search follows new messages, edits and deletions', async () => {
 
 test('a search reports missing keys and failures, and catches up afterwards', async () => {
   const { rooms, source, world } = encryptedRoom(5);
-  const searching = new Searching(rooms, source);
+  const searching = new Searching(rooms, source, settled);
   [world.isOffline, world.keysFrom] = [true, 3];
   await searching.setQuery('line 1');
   assert.equal(searching.unfinished[0]?.hasFailed, true);

@@ -7,6 +7,7 @@
   import type { Room } from '../../state/room.svelte.ts';
   import Icon from '../Icon.svelte';
   import MessageText from '../MessageText.svelte';
+  import Quoted from '../Quoted.svelte';
   import Progress from './Progress.svelte';
 
   const chat = getChat();
@@ -14,7 +15,18 @@
   /** A file that the user has sent, until its message is in the room. It survives a reload. */
   let { room, upload }: { room: Room; upload: BlobUpload } = $props();
   let isVoice = $derived(upload.waveform.length > 0);
-  let isOffline = $derived(chat.cluster.shown?.trust.label === 'Offline' || chat.cluster.shown?.isServerDown === true);
+  /** No replica stores a waiting file, so only an open app can send it. */
+  let status = $derived.by(() => {
+    const { isOffline, lacksQuorum, whenConnected } = chat.unconfirmed;
+    if (chat.isUpgrading) {
+      return 'Will be sent after the upgrade. Only on this device.';
+    } else if (isOffline) {
+      return `Will be sent ${whenConnected}. Only on this device.`;
+    } else if (lacksQuorum) {
+      return 'Only on this device until the machines are back. Keep the app open.';
+    }
+    return upload.state === 'waiting' ? 'Waiting to upload' : upload.state === 'uploading' ? 'Uploading' : 'Sending';
+  });
 
   /** Moves the caption back into the composer, so that it is not lost with the file. */
   function cancel() {
@@ -26,6 +38,7 @@
 <li class="m mine" data-state={upload.state}>
   <div class="bubble">
     <span class="sr">You: </span>
+    {#if upload.reply !== null}<p class="quote cut"><Quoted {room} index={upload.reply} /></p>{/if}
     <div class="file">
       {#if upload.preview.length > 0}
         <span class="pic"><img src={previewUrl(upload.preview)} alt="" /></span>
@@ -50,8 +63,7 @@
       <button class="link" onclick={cancel}>Remove</button>
     {:else}
       <Icon name="clock" small />
-      {#if chat.isUpgrading}Will be sent after the upgrade{:else if isOffline}Will be sent when you are back online{:else if chat.unconfirmed.lacksQuorum}Waiting
-        for the machines. Keep the app open{:else if upload.state === 'waiting'}Waiting to upload{:else if upload.state === 'uploading'}Uploading{:else}Sending{/if}
+      {status}
       <button class="link" onclick={cancel}>Cancel</button>
     {/if}
   </div>

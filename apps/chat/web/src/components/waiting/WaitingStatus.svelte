@@ -38,7 +38,7 @@
     } else if (one.isHandedOver) {
       return 'Handed to a machine. Not confirmed yet.';
     } else if (chat.unconfirmed.isOffline) {
-      return `Will be sent when ${shown?.isServerDown ? 'the connection is back' : 'you are back online'}.${place}`;
+      return `Will be sent ${chat.unconfirmed.whenConnected}.${place}`;
     } else if (shown?.trust.isEnough === false || one.state.kind === 'pending') {
       const cause = chat.encryption.known(room.name)?.seal?.isOutdated ? ' until the room has a new key' : '';
       return one.nonce === null ? `Only on this device${cause}. Keep the app open.` : 'Still sending. Keep the app open.';

@@ -21,6 +21,8 @@ export type DeliveryServices = {
   /** Both return the verified result, or throw `RejectedError` or `PermanentError`. */
   ask(query: Query): Promise<Uint8Array>;
   submit(operation: BlobOperation, signal: AbortSignal): Promise<Uint8Array>;
+  /** Returns the final index of a quoted message, or `null` if it will not be confirmed. */
+  confirmedIndex(room: string, index: number, signal: AbortSignal): Promise<number | null>;
   /** The requests that take precedence over the upload. */
   pendingMessages(): readonly PendingMessage[];
 };
@@ -97,7 +99,7 @@ async function uploadAndPost(
   signal: AbortSignal,
   onProgress: (progress: Progress) => void,
 ): Promise<void> {
-  const { room, notify, size, name, media, width, height, text, reply, key, preview, durationMs, waveform, manifest } = upload;
+  const { room, notify, size, name, media, width, height, text, key, preview, durationMs, waveform, manifest } = upload;
   const { count } = layoutOf(upload);
   const approvals = await uploadBlob(services.client, services.committee, {
     id: blobId,
@@ -115,6 +117,7 @@ async function uploadAndPost(
       return chunk;
     },
   });
+  const reply = upload.reply === null ? null : await services.confirmedIndex(room, upload.reply, signal);
   await update(services, upload, () => ({ isSubmitted: true }));
   signal.throwIfAborted();
   onProgress({ state: 'posting', blobId, sentBytes: size });

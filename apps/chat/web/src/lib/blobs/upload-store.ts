@@ -28,6 +28,7 @@ export type OutgoingFile = {
   durationMs: number;
   waveform: Uint8Array;
   text: string;
+  /** The quoted message's index, which is provisional if that message was unconfirmed. */
   reply: number | null;
   notify: readonly string[];
 };

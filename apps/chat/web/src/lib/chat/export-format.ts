@@ -3,21 +3,43 @@
  * reads.
  */
 
+import { fileName } from '../media/files.ts';
 import { type ExportedPoll, resultAnnotations } from '../polls/export.ts';
 import { escapeName } from '../text/escape.ts';
 import { machineTime } from '../text/times.ts';
 import type { File } from './content.ts';
 import type { Entry } from './entries.ts';
+import { isProvisional } from './order.ts';
 import { senderNameOf } from './titles.ts';
 import { systemMessageOf } from './system-messages.ts';
 import type { Item, MessageItem } from './timeline.ts';
 
-/** Returns the object that represents one message in `messages.json`. */
+/** Characters that separate paths, that some systems forbid in names, or that are invisible. */
+const UNSAFE = /(?![\w.+ ()-])\p{ASCII}|[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2028\u2029]/gu;
+/** Persian, Indic scripts and emoji are spelled with joiners and variation selectors. */
+const JOINED = /^\P{ASCII}(?:\u200c|\u200d|\ufe0f)$/u;
+/** File systems limit a name to 255 bytes. */
+const MAX_STEM_BYTES = 200;
+
+/** Returns where a message's file is saved. The index keeps files with the same name apart. */
+export function filePath(index: number, { name, media }: Pick<File, 'name' | 'media'>): string {
+  const given = fileName(name, media);
+  const safe = given.replace(UNSAFE, (sign, at: number) => (JOINED.test(given.charAt(at - 1) + sign) ? sign : '_'));
+  const [, stem = '', ending = ''] = /^(.*?)(\.\w{1,10})?$/su.exec(safe.replace(/^[. -]+/, '').trimEnd() || 'file') ?? [];
+  const { read } = new TextEncoder().encodeInto(stem, new Uint8Array(MAX_STEM_BYTES));
+  return `files/${index}-${stem.slice(0, read)}${ending}`;
+}
+
+/**
+ * Returns the object that represents one message in `messages.json`. `saved` is the digest of its
+ * file, if that is part of the export.
+ */
 export function messageJson(
   room: string,
   item: MessageItem,
   place: Pick<Entry, 'sequence' | 'position' | 'secret'> | undefined,
   poll?: ExportedPoll,
+  saved?: string,
 ): object {
   const { index, author, key, text, reply, reported, file, reactions, notify } = item;
   return {
@@ -31,6 +53,7 @@ export function messageJson(
     key,
     time_us: item.timeUs,
     said_us: item.originalTimeUs,
+    ...(item.writtenUs !== undefined && { written_us: item.writtenUs }),
     ...(item.nick !== undefined && { nick: item.nick }),
     text,
     first_text: item.isEdited ? item.firstText : null,
@@ -40,7 +63,8 @@ export function messageJson(
     reply,
     ...(reported !== null && { reported }),
     file: file && {
-      file: file.file,
+      file: saved ?? file.file,
+      ...(saved !== undefined && { path: filePath(index, file) }),
       size: file.size,
       name: file.name,
       media: file.media,
@@ -64,7 +88,8 @@ const escaped = (text: string) => text.replace(CONTROL, (sign) => `\\u{${sign.ch
 
 /**
  * Returns the text of `messages.txt`. Times are in UTC, except that imported messages keep their
- * original times. `polls` has the polls' results by index.
+ * original times. A confirmed message begins with the number by which replies cite it. `polls` has
+ * the polls' results by index.
  */
 export function transcript(items: readonly Item[], polls?: ReadonlyMap<number, ExportedPoll>): string {
   let heading = '';
@@ -75,7 +100,8 @@ export function transcript(items: readonly Item[], polls?: ReadonlyMap<number, E
       return [`${clock} (${systemMessageOf(item)})`];
     }
     // Escape ": " in a name, because it would be mistaken for the end of the name.
-    const head = `${clock} ${escapeName(senderNameOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
+    const number = isProvisional(item.index) ? '' : `#${item.index} `;
+    const head = `${number}${clock} ${escapeName(senderNameOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
     const body = escaped(textOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
     const before = heading;
     heading = `--- ${day}${originalTimeUs === null ? ' (UTC)' : ', from a log'} ---`;
@@ -88,14 +114,16 @@ export function transcript(items: readonly Item[], polls?: ReadonlyMap<number, E
  * Formats the reply, edit, poll and reaction annotations on a separate line, so that an import does
  * not mistake them for message text.
  */
-function annotationsOf({ reply, isEdited, reactions }: MessageItem, poll?: ExportedPoll): string[] {
+function annotationsOf({ index, writtenUs, reply, quoted, isEdited, reactions }: MessageItem, poll?: ExportedPoll): string[] {
+  const isWaiting = isProvisional(index);
   const annotations = [
-    ...(reply === null ? [] : [`(to message ${reply})`]),
+    ...(writtenUs === undefined ? [] : [`(written ${machineTime(writtenUs).slice(0, 16).replace('T', ' ')})`]),
+    ...(reply !== null ? [`(to message ${reply})`] : isWaiting && quoted !== undefined ? ['(to a waiting message)'] : []),
     ...(isEdited ? ['(edited)'] : []),
     ...(poll === undefined ? [] : resultAnnotations(poll)),
     ...reactions.map(({ symbol, keys }) => `[${escaped(symbol).replaceAll('\n', '\\n')} ${keys.length}]`),
   ];
-  return annotations.length === 0 ? [] : [`  ~ ${annotations.join(' ')}`];
+  return [annotations.join(' '), isWaiting ? '(not confirmed yet)' : ''].filter(Boolean).map((line) => `  ~ ${line}`);
 }
 
 function textOf({ isDeleted, deletedBy, isUnknown, file, text }: MessageItem): string {

@@ -14,6 +14,7 @@ const MAX_UNCACHED_MATCHES = 1_000;
 /** A search stops adding to the room's log of edits and reactions at this size. */
 const MAX_LOGGED_CHANGES = 20_000;
 
+/** For a delayed message, `timeUs` is the time of writing that the conversation shows. */
 export type Found = Pick<MessageItem, 'index' | 'key' | 'author' | 'timeUs' | 'originalTimeUs' | 'text'> & {
   room: string;
   nick?: string;
@@ -21,7 +22,9 @@ export type Found = Pick<MessageItem, 'index' | 'key' | 'author' | 'timeUs' | 'o
 /** The bytes that all rooms of one search may still use to cache messages. */
 export type Budget = { bytes: number };
 
-export function searchable(room: string, { index, key, author, nick, timeUs, originalTimeUs, text, file }: MessageItem): Found {
+export function searchable(room: string, item: MessageItem): Found {
+  const { index, key, author, nick, originalTimeUs, text, file } = item;
+  const timeUs = item.writtenUs ?? item.timeUs;
   const whole = file === null ? text : `${file.name} ${text}`.trim();
   return { room, index, key, author, timeUs, originalTimeUs, text: whole, ...(nick !== undefined && { nick }) };
 }
@@ -132,7 +135,7 @@ export class RoomSearch {
   }
 
   /** Applies the edits to the messages among these entries, and stores and returns the messages. */
-  #take(entries: readonly Entry[]): Found[] {
+  #take(entries: readonly Entry[]): MessageItem[] {
     const timeline = this.#timeline;
     const kinds = entries.map(({ content, isHidden }) => (isHidden ? null : decodeContent(content).kind));
     entries.filter((_, at) => kinds[at] === 'edit').forEach((edit) => this.#takeEdit(edit));
@@ -142,9 +145,9 @@ export class RoomSearch {
         timeline.take({ ...entry, key: this.#shared(entry.key), author: this.#shared(entry.author) });
         const item = timeline.item(entry.index);
         timeline.drop(entry.index);
-        return item?.kind === 'message' && !item.isDeleted ? searchable(this.room, item) : [];
+        return item?.kind === 'message' && !item.isDeleted ? item : [];
       });
-    messages.forEach((message) => this.#store(message));
+    messages.forEach((message) => this.#store(searchable(this.room, message)));
     return messages;
   }
 

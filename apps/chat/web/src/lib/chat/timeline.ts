@@ -23,7 +23,7 @@ import { conversationOrder, messageId, NAME_DELAY_US, NAME_REACH } from './order
 /** How long after posting an author may edit a message. */
 const EDIT_US = 24 * 3_600 * 1_000_000;
 /** U5: a message counts as delayed if it was confirmed this long after it was written. */
-const DELAYED_US = 120_000_000;
+export const DELAYED_US = 120_000_000;
 const MAX_SYMBOL_BYTES = 64;
 
 export type Reaction = { symbol: string; keys: readonly string[] };

@@ -12,6 +12,7 @@ import { decodeWritten, encodeOperation } from '../../lib/chat/operations.ts';
 import type { Chat } from '../chat.svelte.ts';
 import type { OutgoingRequest } from '../outgoing-request.ts';
 import type { ChatSender } from '../sender.ts';
+import { confirmedIndex } from './quotes.ts';
 import { UploadQueue } from './upload-queue.ts';
 
 export class Transfers {
@@ -28,6 +29,7 @@ export class Transfers {
       committee,
       ask: (query) => source.ask(query),
       submit: (operation, signal) => submit(sender, operation, signal),
+      confirmedIndex: (room, index, signal) => confirmedIndex(chat, room, index, signal),
       pendingMessages: () => sender.waiting.filter(({ isOpen }) => isOpen),
     });
   }

@@ -12,6 +12,7 @@ import { isProvisional, NAME_REACH, provisionalIndex } from '../../lib/chat/orde
 import type { Item } from '../../lib/chat/timeline.ts';
 import { signedNonce } from '../../lib/client/nonces.ts';
 import { directRoom } from '../../lib/encryption/digests.ts';
+import { OFFLINE } from '../../lib/status/trust.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { encryptingQueue, type Encryptor, freshness } from '../encrypted-send-queue.ts';
 import type { OutgoingRequest } from '../outgoing-request.ts';
@@ -19,7 +20,7 @@ import type { Room } from '../room.svelte.ts';
 import type { SenderSettings } from '../sender.ts';
 import type { HandOver } from './hand-over.ts';
 import type { Inbox } from './inbox.ts';
-import { waitingRow, type WaitingRow } from './waiting-row.ts';
+import { isStanding, waitingRow, type WaitingRow } from './waiting-row.ts';
 
 /** U1: a request that has no outcome after this long is handed over. */
 const SLOW_MS = 700;
@@ -55,6 +56,11 @@ export class Unconfirmed {
     return this.#chat.cluster.shown?.marks.every((mark) => mark === 'away') === true;
   }
 
+  /** Says when something that waits for a connection will be sent. */
+  get whenConnected(): string {
+    return this.#chat.cluster.shown?.outage === OFFLINE ? 'when you are back online' : 'when the connection is back';
+  }
+
   /** True if all replicas must be asked regularly, because the event stream may omit hints. */
   get isPolled(): boolean {
     return (this.lacksQuorum && !this.isOffline) || this.inbox?.isUnsettled === true;
@@ -72,12 +78,25 @@ export class Unconfirmed {
 
   /** Returns the rows below a room's history, from this device and from others. */
   rowsOf(room: Room): WaitingRow[] {
+    return this.#rowsIn(room.name, room);
+  }
+
+  /**
+   * Returns what the conversation shows beyond a room's confirmed entries: the messages that are
+   * expected to be confirmed, and the indexes of those that count as deleted already.
+   */
+  unsettledIn(name: string): { waiting: WaitingRow[]; withdrawn: number[] } {
+    const room = this.#chat.rooms.opened.find((one) => one.name === name);
+    return { waiting: this.#rowsIn(name, room).filter(isStanding), withdrawn: this.inbox?.withdrawnIn(name) ?? [] };
+  }
+
+  #rowsIn(name: string, room: Room | undefined): WaitingRow[] {
     const { me, sender } = this.#chat;
-    const { entries, name } = room;
+    const entries = room?.entries;
     const outgoing = sender.waiting.filter((one) => one.room === name && !one.isHidden);
-    const confirmed = (outgoing.length > 0 ? entries.recent : [])
+    const confirmed = ((outgoing.length > 0 && entries?.recent) || [])
       .filter(({ key }) => key === me)
-      .map(({ index }) => ({ index, content: entries.at(index)?.entry.content ?? '' }));
+      .map(({ index }) => ({ index, content: entries?.at(index)?.entry.content ?? '' }));
     const own = notShownYet(outgoing, confirmed).map((one) => {
       const message = { room: name, key: me, timeUs: one.sentAtMs * 1_000, content: one.content };
       const row =
@@ -85,7 +104,7 @@ export class Unconfirmed {
       this.#ownRows.set(one, row);
       return row;
     });
-    return (room.isClosed ? null : this.inbox?.rowsOf(name, own)) ?? own;
+    return (room?.isClosed ? null : this.inbox?.rowsOf(name, own)) ?? own;
   }
 
   /** Returns the row at an index. A provisional index keeps working after the confirmation. */
