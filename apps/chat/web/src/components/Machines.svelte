@@ -46,23 +46,18 @@
 
   let lost = $derived(committee.demo ? replicas.filter((replica) => cluster.isLost(replica)) : []);
 
-  let isServerDown = $derived(cluster.shown?.isServerDown === true);
+  let outage = $derived(cluster.shown?.outage);
   let title = $derived(
     cluster.isCutOff
-      ? cluster.shown?.marks.every((mark) => mark === 'away')
-        ? cluster.shown.trust.ariaLabel
-        : 'Connecting'
+      ? (outage?.ariaLabel ?? 'Connecting')
       : agreeing === committee.n
         ? `${capital(committee.n)} machine${committee.n === 1 ? ' runs' : 's run'} this chat`
         : `${capital(agreeing)} of ${number(committee.n)} machines ${cluster.sides.every((side) => side === 'agrees' || side === 'away') ? 'are online' : 'agree'}`,
   );
   let about = $derived.by(() => {
     const { n, quorum } = committee;
-    if (isServerDown) {
-      return 'It is the only machine that this browser can reach, so the state of the others is unknown. Check your internet connection. If other websites work, tell its owner. A second machine with HTTPS would keep you connected.';
-    }
     if (cluster.isCutOff) {
-      return 'This device reaches none of the machines, so their state is unknown.';
+      return outage?.advice ?? 'The state of the machines is not known yet.';
     }
     if (agreeing === n || (committee.mode === 'federated' && cluster.sides.includes('lies'))) {
       return describeFaultTolerance(committee);

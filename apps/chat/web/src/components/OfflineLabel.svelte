@@ -9,8 +9,8 @@
   let { savedMs }: { savedMs: number } = $props();
   const { cluster } = getChat();
   let reason = $derived.by(() => {
-    const { shown } = cluster;
-    return shown?.isServerDown ? shown.trust.ariaLabel : shown?.trust === OFFLINE ? OFFLINE.label : 'Connecting';
+    const outage = cluster.shown?.outage;
+    return outage === OFFLINE ? OFFLINE.label : (outage?.ariaLabel ?? 'Connecting');
   });
 </script>
 

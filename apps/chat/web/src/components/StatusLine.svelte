@@ -1,5 +1,6 @@
 <script lang="ts">
   import { midSentence } from '../lib/committee/machine-names.ts';
+  import { OFFLINE } from '../lib/status/trust.ts';
   import { capital } from '../lib/text/english.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
@@ -64,11 +65,11 @@
     <span class="desk">The machine at this address has left the chat.</span>
     <span class="phone">This address will stop working.</span>
     <button class="link" onclick={() => (view.dialog = { kind: 'move' })}>Move to another machine</button>
-  {:else if shown?.isServerDown === true}
-    <Icon name="off" small /><span>{shown.trust.ariaLabel}.</span>
-    <span class="desk">What you write will be sent later.</span>
-  {:else if shown?.trust.label === 'Offline'}
+  {:else if shown?.outage === OFFLINE}
     <Icon name="off" small />Offline. What you write will be sent later.
+  {:else if shown?.outage}
+    <Icon name="off" small /><span>{shown.outage.ariaLabel}.</span>
+    <span class="desk">What you write will be sent later.</span>
   {:else if chat.isUpgrading}
     <Icon name="clock" small />This chat is upgrading.
     <span class="desk">What you write will be sent afterwards.</span>

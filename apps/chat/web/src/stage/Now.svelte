@@ -1,6 +1,7 @@
 <script lang="ts">
   import Icon from '../components/Icon.svelte';
-  import { machineStatus, type Action, type ClusterFacts, isLiar, type Notice } from '../lib/stage/live-view.ts';
+  import { isLiar } from '../lib/stage/account.ts';
+  import { machineStatus, type Action, type ClusterFacts, type Notice } from '../lib/stage/live-view.ts';
   import { capital } from '../lib/text/english.ts';
   import Heading from './Heading.svelte';
   import Scenes from './Scenes.svelte';
@@ -18,9 +19,11 @@
   let { facts, notices, menu = $bindable(), onact, onscene }: Props = $props();
 </script>
 
-<p class="now-line bare">
-  <b class="live">Live</b><span class="dim">{capital(facts.machines.length)} machines run this chat, all on one computer.</span>
-</p>
+{#if facts.machines.length > 0}
+  <p class="now-line bare">
+    <b class="live">Live</b><span class="dim">{capital(facts.machines.length)} machines run this chat, all on one computer.</span>
+  </p>
+{/if}
 <div class="present">
   {#each facts.machines as machine (machine.id)}
     {@const { id, state, leads } = machine}

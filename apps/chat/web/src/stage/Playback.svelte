@@ -14,7 +14,8 @@
   import Caption from './Caption.svelte';
 
   /** Shows one step of a replay (a "film"), with the playback controls. */
-  let { screening, player, onward }: { screening: Playback; player: Player; onward: string } = $props();
+  type Props = { screening: Playback; player: Player; title: string; onward: string };
+  let { screening, player, title, onward }: Props = $props();
 
   const chat = getChat();
   let { film, at, isPlaying, isFlying } = $derived(screening);
@@ -52,7 +53,7 @@
   }
 </script>
 
-<Frame title={film.title} how={film.how}>
+<Frame {title} how={film.how}>
   <div class="subject">
     {#if answers === DINNER}
       <span class="grow">Which suggestion came first?</span>

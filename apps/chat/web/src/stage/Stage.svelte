@@ -4,20 +4,12 @@
   import StatusIcon from '../components/StatusIcon.svelte';
   import Restart from '../components/Restart.svelte';
   import { escapeName } from '../lib/text/escape.ts';
+  import { currentLie, isCurrent, isLiar } from '../lib/stage/account.ts';
   import type { Film } from '../lib/stage/film.ts';
   import { ONE_LIAR, outcomeOf } from '../lib/stage/game.ts';
   import { replay } from '../lib/stage/narrator.ts';
   import { Player } from '../lib/stage/player.ts';
-  import {
-    type Action,
-    currentLie,
-    footerOf,
-    shortStatus,
-    isLiar,
-    type Notice,
-    noticeOf,
-    SAMPLE_MESSAGE,
-  } from '../lib/stage/live-view.ts';
+  import { type Action, footerOf, shortStatus, type Notice, noticeOf, SAMPLE_MESSAGE } from '../lib/stage/live-view.ts';
   import { titleOf } from '../lib/stage/scenes.ts';
   import { isAboutVotes } from '../lib/stage/story-log.ts';
   import type { Story } from '../lib/stage/story.ts';
@@ -36,6 +28,7 @@
   import Now from './Now.svelte';
   import type { StageProps } from './panel.ts';
   import { recorder } from './recorder.svelte.ts';
+  import { reportsOf } from './reports.ts';
   import Scenes from './Scenes.svelte';
   import Playback from './Playback.svelte';
   import './stage.css';
@@ -62,17 +55,14 @@
   /** The notice for a trace file that the user dropped on the Stage. */
   let dropped = $state.raw<Notice | null>(null);
   let back = $state<number | null>(null);
-  let sent = $state<number | null>(null);
   let region = $state<HTMLElement>();
+  /** The story of each replay that began by itself, and so claims to show the present. */
+  const announced = new WeakMap<Film, Story>();
 
-  let facts = $derived({ ...factsOf(chat), back, sent });
-  let isConnected = $derived(chat.cluster.isLive && facts.machines.length > 0);
-  let notice = $derived(
-    aside ??
-      (isConnected
-        ? noticeOf(facts)
-        : { what: 'No machine is responding.', reason: 'You can still watch the scenes below.', actions: [] }),
-  );
+  let isConnected = $derived(!chat.cluster.isCutOff);
+  /** Without a connection, the last known states of the replicas are not shown. */
+  let facts = $derived({ ...factsOf(chat), back, ...(!isConnected && { machines: [] }) });
+  let notice = $derived(aside ?? (isConnected || demo.replacing !== null ? noticeOf(facts) : outageNotice()));
   let footer = $derived(footerOf(facts));
   let scene = $derived('scene' in showing ? showing.scene : null);
   let isReplay = $derived(showing.kind === 'film' && scene === null);
@@ -87,11 +77,21 @@
   );
 
   onMount(() => {
-    recorder.onnews = (story) => player.announce(filmOf(story, true));
+    recorder.onnews = announce;
     return () => {
       recorder.onnews = null;
       player.stop();
     };
+  });
+
+  // A lie that has ended gives way to the live view, which says what has taken its place.
+  $effect(() => {
+    const reports = reportsOf(chat.cluster);
+    const isOutdated = (film: Film) => {
+      const story = announced.get(film);
+      return story !== undefined && !isCurrent(story, reports);
+    };
+    untrack(() => player.retract(isOutdated));
   });
 
   // The `aside` and the notice that a replica is back online last until the next message or the
@@ -136,7 +136,7 @@
         showLatestVotes();
       } else if (wanted !== null) {
         player.backToLive();
-        query = () => recorder.news.find(({ kind }) => wanted !== 'lies' || kind === 'lies' || kind === 'leader');
+        query = () => (wanted === 'lies' ? recorder.news.find(isAboutVotes) : facts.latest);
       }
       [view.scene, view.line, demo.news] = [null, null, null];
     });
@@ -146,6 +146,23 @@
     const story = query?.();
     untrack(() => story && player.replay(filmOf(story)));
   });
+
+  function outageNotice(): Notice {
+    const { ariaLabel = 'Connecting to the machines', advice = '' } = chat.cluster.shown?.outage ?? {};
+    return { what: `${ariaLabel}.`, reason: `${advice} You can still watch the scenes below.`.trim(), actions: [] };
+  }
+
+  /** A liar makes up an answer for every block. After the first, only the user's own ones play. */
+  function announce(story: Story) {
+    const reports = reportsOf(chat.cluster);
+    const isEarlier = (other: Story) => other !== story && other.kind === 'made' && isCurrent(other, reports);
+    if (story.kind === 'made' && recorder.news.some(isEarlier) && !facts.ownPlaces.includes(story.place)) {
+      return;
+    }
+    const film = filmOf(story);
+    announced.set(film, story);
+    player.announce(film);
+  }
 
   /** Replays the votes on the room's latest recorded message, or else plays the first scene. */
   function showLatestVotes() {
@@ -160,19 +177,19 @@
     }
   }
 
-  function filmOf(story: Story, isNow = false): Film {
+  function filmOf(story: Story): Film {
     const line = messageAt(chat, story.place);
     const { agreed } = chat;
     const known = { line, waitedMs: agreed?.room === line?.room && agreed?.index === line?.index ? agreed?.tookMs : undefined };
     const subject = story.kind === 'agree' ? `${line?.isMine === true ? 'your' : 'a'} message at ` : '';
     const how = story.kind === 'made' ? 'the machines’ answers' : 'slowed down';
-    return replay(story, isNow ? 'Just now' : 'Replay', `${subject}${clock(story.atUs)}, ${how}`, known);
+    return replay(story, 'Replay', `${subject}${clock(story.atUs)}, ${how}`, known);
   }
 
   async function applyBehaviour(id: number, behaviour: string) {
-    [menu, aside, query, sent] = [null, null, null, id];
+    [menu, aside, query] = [null, null, null];
     const reason = await setReplicaBehaviour(chat, id, behaviour);
-    aside = reason === '' ? null : { what: 'The machine refused.', reason: `${escapeName(reason)}.`, actions: [] };
+    aside = reason === '' ? null : { what: 'That did not work.', reason: `${escapeName(reason)}.`, actions: [] };
   }
 
   function act(action: Action) {
@@ -282,16 +299,17 @@
     {#if isReplay}
       <div class="now-line beside">
         <b class="live">Your chat now</b>
-        <StatusIcon
-          marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isConnected ? 'agrees' : 'away'))}
-        />
-        <span class="grow">{isConnected ? shortStatus(facts.machines) : 'Not connected'}</span>
+        <StatusIcon marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' ? 'agrees' : 'away'))} />
+        <span class="grow">
+          {isConnected ? shortStatus(facts.machines) : (chat.cluster.shown?.outage?.label ?? 'Connecting')}
+        </span>
       </div>
     {/if}
     {#if showing.kind === 'film'}
       <Playback
         screening={showing}
         {player}
+        title={facts.latest !== undefined && announced.get(showing.film) === facts.latest ? 'Just now' : showing.film.title}
         onward={scene === null ? 'Back to live' : scene === SCENES.length - 1 ? 'Next steps' : 'Next scene'}
       />
     {:else if showing.kind === 'game'}

@@ -6,11 +6,13 @@
 import { SharedStream } from 'outvote-client/browser';
 import { toHex } from 'outvote-client/encoding';
 import { scoped } from '../lib/storage/scope.ts';
+import { accountOf, type Report } from '../lib/stage/account.ts';
 import { readTrace } from '../lib/stage/record.ts';
 import { StoryLog } from '../lib/stage/story-log.ts';
 import { type Story, summary } from '../lib/stage/story.ts';
 import type { Chat } from '../state/chat.svelte.ts';
 import { demo } from '../state/demo.svelte.ts';
+import { reportsOf } from './reports.ts';
 import { onRestart } from './reset-countdown.ts';
 
 const EVENTS = ['heard', 'start-over'];
@@ -24,6 +26,8 @@ class Recorder {
   plain = $state.raw<readonly Story[]>([]);
   /** Called for each new entry in `news`. The Stage sets this callback while it is open. */
   onnews: ((story: Story) => void) | null = null;
+  /** The story that the status line offers. */
+  #offered: Story | undefined;
 
   begin(chat: Chat): void {
     const { committee, replicas, hasStage } = chat;
@@ -31,7 +35,6 @@ class Recorder {
     // Each committee has its own stories, because a liar's number may belong to an honest replica
     // after a membership change.
     const keyOf = (epoch: bigint) => `outvote.stage.${cluster}${epoch > 0n ? `.${epoch}` : ''}`;
-    const liars = () => knownLiars(chat);
     let { epoch } = committee;
     let key = keyOf(epoch);
     let storyLog = new StoryLog(
@@ -52,7 +55,7 @@ class Recorder {
       if (demo.replacing !== null && readTrace(lines).some(({ to }) => to === demo.replacing)) {
         demo.recordedEpoch = epoch;
       }
-      this.#onEvent(storyLog, key, lines, liars);
+      this.#onEvent(chat, storyLog, key, lines);
     };
     const stream = new SharedStream<[event: string, data: string]>({
       name: scoped(`outvote.demo.${cluster}`),
@@ -81,28 +84,32 @@ class Recorder {
     onVisibility();
   }
 
-  #onEvent(storyLog: StoryLog, key: string, lines: string, liars: () => readonly number[]): void {
+  #onEvent({ cluster }: Chat, storyLog: StoryLog, key: string, lines: string): void {
     const known = this.news;
-    storyLog.take(lines, liars);
+    storyLog.take(lines, () => conditionsOf(reportsOf(cluster)));
     [this.news, this.plain] = [storyLog.news, storyLog.plain];
-    if (this.news === known) {
-      return;
+    if (this.news !== known) {
+      stored(() => localStorage.setItem(key, storyLog.save()));
     }
-    stored(() => localStorage.setItem(key, storyLog.save()));
     for (const story of this.news.filter((one) => !known.includes(one)).reverse()) {
       this.onnews?.(story);
       // Proven lies need no offer, because the status line already reports them.
       if (this.onnews === null && (story.kind === 'dies' || story.kind === 'made')) {
+        this.#offered = story;
         demo.offer(summary(story));
       }
+    }
+    if (demo.news !== null && accountOf(reportsOf(cluster), this.news).latest !== this.#offered) {
+      demo.news = null;
     }
   }
 }
 
-/** Returns the replicas that were told to lie or were caught lying. */
-function knownLiars({ cluster }: Chat): number[] {
-  const told = cluster.sides.flatMap((side, id) => (side === 'lies' ? id : []));
-  return [...new Set([...told, ...cluster.evidence.map(({ check }) => check.accused)])];
+function conditionsOf(reports: readonly Report[]) {
+  return {
+    liars: reports.filter(({ side, isProven }) => side === 'lies' || isProven).map(({ id }) => id),
+    behaviours: reports.map(({ behaviour }) => behaviour),
+  };
 }
 
 /**

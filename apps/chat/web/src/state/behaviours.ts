@@ -84,12 +84,12 @@ async function makeHonest(chat: Chat, replica: number): Promise<string> {
 /** Sends the behaviour to any replica, which forwards it. `reason` is `''` on success. */
 async function post(chat: Chat, replica: number, behaviour: string): Promise<{ reason: string; isReplacing: boolean }> {
   const deadline = Date.now() + TIMEOUT_MS;
-  const { replicas } = chat;
+  const { replicas, controls } = chat;
   let reason = 'No machine responded. Check that the demo is still running';
   while (Date.now() < deadline) {
     for (const origin of replicas.order()) {
       try {
-        const response = await replicas.post(origin, '/api/v1/traitor', { replica, behaviour }, 5_000);
+        const response = await controls.post(origin, '/api/v1/traitor', { replica, behaviour }, 5_000);
         chat.cluster.requestedBehaviours.set(replica, behaviour);
         void chat.refreshProfiles();
         return { reason: '', isReplacing: field(response, 'replacing') === true };

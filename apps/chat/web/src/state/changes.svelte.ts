@@ -121,10 +121,10 @@ class Changes {
    * on failure.
    */
   async request(wanted: MembershipChangeRequest): Promise<string> {
-    const { replicas, cluster, committee, key, source } = this.#chat;
+    const { controls, cluster, committee, key, source } = this.#chat;
     const signed = await signChangeRequest(wanted, key, { ...committee }, cluster.me);
     const body = { ...signed, question: await source.ownRooms() };
-    const answer = await replicas.post({ id: cluster.me, url: baseUrl() }, '/api/v1/members', body, TIMEOUT_MS);
+    const answer = await controls.post({ id: cluster.me, url: baseUrl() }, '/api/v1/members', body, TIMEOUT_MS);
     void this.#poll();
     return textIn(field(answer, 'change'));
   }

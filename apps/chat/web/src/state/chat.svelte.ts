@@ -7,16 +7,7 @@ import { forceReload } from '../lib/browser/leaving.ts';
 import { skeletonOf } from '../lib/text/lookalike-names.ts';
 import { describeRejection } from '../lib/client/rejections.ts';
 import { baseUrl, isLocal } from 'outvote-client/browser';
-import {
-  CoreClient,
-  type Outcome,
-  ownKey,
-  type Replicas,
-  replicasOf,
-  type Signer,
-  type SigningKey,
-  Trust,
-} from 'outvote-client/core';
+import { CoreClient, type Outcome, ownKey, Replicas, replicasOf, type Signer, type SigningKey, Trust } from 'outvote-client/core';
 import { field, type Json, toHex } from 'outvote-client/encoding';
 import type { Committee, Statement } from 'outvote-client/verify';
 import { provenEntry } from '../lib/chat/entries.ts';
@@ -75,6 +66,11 @@ export class Chat {
   readonly me: string;
   readonly device: string;
   readonly replicas: Replicas;
+  /**
+   * Posts the requests that need no quorum, and may even restore it. In `replicas` they would queue
+   * behind the submissions that wait for that quorum.
+   */
+  readonly controls: Replicas;
   readonly source: ChatSource;
   readonly people: People;
   readonly lists: CheckedLists;
@@ -124,6 +120,7 @@ export class Chat {
   private constructor(description: Json, first: Committee, key: SigningKey, wasReset: boolean) {
     const own = Number(field(description, 'me') ?? 0);
     this.replicas = replicasOf(description);
+    this.controls = new Replicas(this.replicas.origins);
     const [{ cluster }, trust] = [this, new Trust(this.replicas, first)];
     const client = (this.client = new CoreClient({
       key,
@@ -144,6 +141,7 @@ export class Chat {
     cluster.suspect = (replica, reason, accuse) => this.committeeFollower.suspect(replica, reason, accuse);
     cluster.isAtOwnAddress = (replica) => this.committeeFollower.isAtOwnAddress(replica);
     cluster.hasFallback = () => this.replicas.responsive.some(({ url }) => url !== baseUrl());
+    cluster.isLocal = isLocal();
     cluster.currentBlock = () => this.#statements.current();
     this.committee = committee;
     this.key = key;

@@ -10,13 +10,17 @@ import { field, fromHex, type Json, toHex } from 'outvote-client/encoding';
 import { type Committee, digest, keysOf, lineageOf } from 'outvote-client/verify';
 import type { StatusChange } from '../lib/status/status-changes.ts';
 import { replicaName, SERVING_MACHINE } from '../lib/committee/machine-names.ts';
+import { nextPeriod, type Period } from '../lib/status/periods.ts';
 import type { Statements } from '../lib/status/statements.ts';
 import { isAnyReachable, type ReplicaStatus, type Status, statusOf } from '../lib/status/status.ts';
 import {
+  ALL_DOWN,
+  DEMO_DOWN,
   isLying,
   type Mark,
   markOf,
   OFFLINE,
+  type Outage,
   type ReplicaState,
   replicaStateOf,
   serverDown,
@@ -57,7 +61,8 @@ const TROUBLE_MS = 2_000;
 /** How long a new attempt to connect may take before it counts as a problem. */
 export const CONNECT_MS = 6_000;
 
-export type Shown = { trust: Trust; marks: readonly Mark[]; isOwnSilent: boolean; isServerDown: boolean };
+/** `outage` is set while no replica is reachable, and is then also the `trust`. */
+export type Shown = { trust: Trust; marks: readonly Mark[]; isOwnSilent: boolean; outage: Outage | null };
 
 export class Cluster {
   status = $state.raw<Status | null>(null);
@@ -82,6 +87,8 @@ export class Cluster {
   isAtOwnAddress = (_replica: number): boolean => false;
   /** Whether a replica other than the serving one has responded during this visit. */
   hasFallback = (): boolean => true;
+  /** Whether the page comes from the user's own computer. */
+  isLocal = false;
   /** Resolves to a block that current responses must have reached. */
   currentBlock = (): Promise<number> => Promise.resolve(0);
   /**
@@ -111,6 +118,9 @@ export class Cluster {
   readonly requestedBehaviours = new SvelteMap<number, string>();
   /** The local time at which each offline replica was seen to go offline. */
   readonly #offlineFromMs = new Map<number, number>();
+  #periods: readonly Period[] = [];
+  /** By replica, how often a demo's liar was seen to give up its behaviour. */
+  readonly #reforms = new Map<number, number>();
   /** True once the initial status is known. Only later changes are reported as events. */
   #isWatching = false;
   /** The members that were already accused in the initial status. */
@@ -123,8 +133,7 @@ export class Cluster {
 
   /** True if this device reaches no replica, so that the replicas' own states are unknown. */
   get isCutOff(): boolean {
-    const { shown } = this;
-    return this.isConnecting || shown?.isServerDown === true || shown?.trust === OFFLINE || !isAnyReachable(this.status);
+    return this.isConnecting || this.shown?.outage != null || !isAnyReachable(this.status);
   }
 
   /** The member that serves this page according to its own signature, or `null` if unknown. */
@@ -152,6 +161,11 @@ export class Cluster {
     return replica.id === this.serving && this.isOwnSilent && replicaStateOf(replica) !== 'lies'
       ? 'away'
       : replicaStateOf(replica);
+  }
+
+  /** Returns a time shortly before a replica got its present behaviour, or went on or offline. */
+  sinceUs(id: number): number {
+    return this.#periods[id]?.sinceUs ?? 0;
   }
 
   /** Returns when a replica went offline, or `null` if this tab did not see that happen. */
@@ -215,12 +229,10 @@ export class Cluster {
       this.setOnline(isOnline);
     }
     const isUnknown = !isOnline && navigator.onLine && (isAwaitingStatus || this.#connectTimer !== undefined);
-    // If several replicas fall silent together, the user's own connection is the likely cause.
-    const isServerDown = !isOnline && navigator.onLine && !this.hasFallback();
-    const server = this.serving === null ? SERVING_MACHINE : this.nameOf(this.serving);
+    const outage = isOnline ? null : this.#outage(committee);
     const next = {
-      isServerDown,
-      trust: isOnline ? trust(sides, committee) : isServerDown ? serverDown(server) : OFFLINE,
+      outage,
+      trust: outage ?? trust(sides, committee),
       marks: isOnline ? sides.map(markOf) : committee.members.map((): Mark => 'away'),
       isOwnSilent: isOnline && isOwnSilent && here > committee.f,
     };
@@ -235,6 +247,15 @@ export class Cluster {
     } else {
       this.#errorTimer ??= setTimeout(() => this.#showNext(), TROUBLE_MS);
     }
+  }
+
+  #outage({ demo }: Committee): Outage {
+    if (!navigator.onLine) {
+      return OFFLINE;
+    } else if (demo && this.isLocal) {
+      return DEMO_DOWN;
+    }
+    return this.hasFallback() ? ALL_DOWN : serverDown(this.serving === null ? SERVING_MACHINE : this.nameOf(this.serving));
   }
 
   #showNext(): void {
@@ -259,16 +280,12 @@ export class Cluster {
     if (before === null) {
       this.#accusedBefore = accusations.flat();
     }
+    this.#periods = now.replicas.map((one, id) => nextPeriod(this.#periods[id], one, members[id]?.statement?.timeUs ?? 0));
     // Skip unchanged statuses, which an idle cluster sends twice a second.
     if (JSON.stringify(now) !== JSON.stringify(before)) {
-      for (const { id, behaviour } of before?.replicas ?? []) {
-        if (
-          this.requestedBehaviours.get(id) === behaviour &&
-          now.replicas.find((one) => one.id === id)?.behaviour !== behaviour
-        ) {
-          this.requestedBehaviours.delete(id);
-        }
-      }
+      before?.replicas
+        .filter(({ id, behaviour }) => now.replicas[id]?.behaviour !== behaviour)
+        .forEach((replica) => this.#endBehaviour(replica));
       this.status = now;
       this.refresh();
       if (before !== null) {
@@ -277,6 +294,19 @@ export class Cluster {
           () => undefined, // The list of events is optional.
         );
       }
+    }
+  }
+
+  /** Forgets what was known about the behaviour that a replica has given up. */
+  #endBehaviour(before: ReplicaStatus): void {
+    const { id, behaviour } = before;
+    if (this.requestedBehaviours.get(id) === behaviour) {
+      this.requestedBehaviours.delete(id);
+    }
+    // Outside a demo, a liar could otherwise clear its record by reporting another behaviour.
+    if (this.committee?.demo === true && isLying(before)) {
+      this.#faults = this.#faults.filter(({ replica }) => replica !== id);
+      this.#reforms.set(id, (this.#reforms.get(id) ?? 0) + 1);
     }
   }
 
@@ -333,18 +363,23 @@ export class Cluster {
     this.noticed = this.evidence.find(({ reported }) => reported.id === this.noticed?.id)?.reported ?? null;
     this.#faults = this.#faults
       .map((fault) => ({ ...fault, replica: keys.indexOf(old[fault.replica] ?? '') }))
-      .filter(({ replica, isSigned }) => isSigned && replica >= 0);
+      .filter(({ replica, isSigned }) => isSigned && replica >= 0 && !now.demo);
     [this.status, this.witnesses] = [null, []];
     [this.isOwnSilent, this.#next] = [false, null];
     clearTimeout(this.#errorTimer);
     this.#errorTimer = undefined;
     this.#offlineFromMs.clear();
+    this.#periods = [];
     this.requestedBehaviours.clear();
     this.#announce([{ about: 'members', text: 'The machines that run the chat have changed.' }]);
   }
 
   catchLiar(replica: number, reason: string, isSigned = false): void {
+    const reforms = this.#reforms.get(replica);
     this.suspect(replica, reason, () => {
+      if (this.#reforms.get(replica) !== reforms) {
+        return; // The demo's liar has stopped while the suspicion was being checked.
+      }
       const known = this.#faults.filter((fault) => fault.replica === replica && fault.isSigned === isSigned);
       if (known.length < MAX_REASONS && !known.some((fault) => fault.reason === reason)) {
         this.#faults = [...this.#faults, { replica, reason, isSigned }];

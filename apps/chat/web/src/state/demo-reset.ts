@@ -11,11 +11,11 @@ const NOTICE_S = 20;
  * Posts to one replica after another until one accepts. Returns an error message, or `''` on
  * success.
  */
-async function postToAny({ replicas }: Chat, path: string, body: unknown): Promise<string> {
+async function postToAny({ replicas, controls }: Chat, path: string, body: unknown): Promise<string> {
   let reason = 'No machine responded. Check that the demo is still running';
   for (const origin of replicas.order()) {
     try {
-      await replicas.post(origin, path, body, 5_000);
+      await controls.post(origin, path, body, 5_000);
       return '';
     } catch (error) {
       reason = error instanceof Error ? error.message : String(error);

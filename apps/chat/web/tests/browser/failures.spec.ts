@@ -156,7 +156,7 @@ test('a message written while no replica responds is pending, is retried, and ap
   await gateways.register(page, 'ada');
   await gateways.stop();
   await write(page, 'anybody there?');
-  await expect(page.locator('li[data-state=pending]')).toContainText('Will be sent when you are back online');
+  await expect(page.locator('li[data-state=pending]')).toContainText('Will be sent when the connection is back');
   await gateways.start();
   await expect(lines(page, 'anybody there?').locator('[data-check=checked]')).toBeVisible();
   await expect(waiting(page)).toHaveCount(0);
@@ -408,5 +408,7 @@ test('a hung replica is abandoned within two seconds and is not called honest, a
   await page.clock.resume();
   await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are online, which is enough');
   await post(page, 'after');
-  expect(new Set((await words.jsonValue()).map((line) => /Offline/.test(line)))).toEqual(new Set([false]));
+  expect(new Set((await words.jsonValue()).map((line) => /Offline|No connection|demo has stopped/.test(line)))).toEqual(
+    new Set([false]),
+  );
 });

@@ -28,7 +28,7 @@ test('only its sender and its recipient can read a direct message', async ({ per
   await expect(other.locator('.room-row', { hasText: 'ada' }).locator('p')).toHaveText('between us');
   await other.locator('.room-row', { hasText: 'ada' }).click();
   await expect(lines(other, 'between us')).toBeVisible();
-  // Whoever wrote a message is met by their name there, too.
+  // The author's name on a message also leads to the direct conversation.
   await page.locator('.room-row', { hasText: 'Lobby' }).click();
   await lines(page, 'hello').getByRole('button', { name: 'grace' }).click();
   await page.getByRole('dialog', { name: 'grace' }).getByRole('button', { name: 'Write to grace' }).click();

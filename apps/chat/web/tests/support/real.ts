@@ -27,6 +27,8 @@ export const test = base.extend<{ demo: Demo; person: Person; tidy: undefined },
     if (running.demo === undefined || running.file !== file) {
       await running.demo?.stop();
       [running.demo, running.file] = [await Demo.start(), file];
+    } else {
+      await running.demo.mend();
     }
     await use(running.demo);
   },
@@ -35,10 +37,9 @@ export const test = base.extend<{ demo: Demo; person: Person; tidy: undefined },
     await use((replica, name) => visit(browser, demo.url(replica), name));
   },
   tidy: [
-    async ({ browser, demo }, use) => {
+    async ({ browser }, use) => {
       await use(undefined);
       await closePages(browser);
-      await demo.mend();
       expectNoProblems();
     },
     { auto: true },

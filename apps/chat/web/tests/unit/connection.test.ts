@@ -75,3 +75,34 @@ test('a device that goes offline and returns blames no machine', (context) => {
   open();
   assert.deepEqual([during(60_000), cluster.isCutOff], [['All four machines agree'], false]);
 });
+
+test('a device with a network is not called offline when no machine responds', (context) => {
+  const { cluster, hear, during, open } = browser(context);
+  cluster.hasFallback = () => true;
+  open();
+  hear([]);
+  assert.equal(during(60_000).at(-1), 'No connection to any machine');
+  Object.assign(cluster, { committee: makeCluster('connection', 4, true).committee, isLocal: true });
+  cluster.refresh();
+  assert.equal(during(60_000).at(-1), 'The demo has stopped');
+});
+
+test('only in a demo, a machine that stops lying is no longer blamed', (context) => {
+  const { cluster } = browser(context);
+  const behave = (behaviour: string) =>
+    cluster.take(
+      ALL.map((id) => ({ statement: statementOf(id, { hears: ALL, ...(id === 3 && { behaviour }) }), isOffline: false })),
+    );
+  const blamed = [false, true].map((isDemo) => {
+    cluster.committee = makeCluster('connection', 4, isDemo).committee;
+    const accusations: (() => void)[] = [];
+    cluster.suspect = (_replica, _reason, accuse) => void accusations.push(accuse);
+    behave('corrupt-answers');
+    ['at once', 'too late'].forEach((reason) => cluster.catchLiar(3, reason, true));
+    accusations[0]?.();
+    behave('honest');
+    accusations[1]?.();
+    return cluster.caught;
+  });
+  assert.deepEqual(blamed, [{ 3: ['at once', 'too late'] }, {}]);
+});

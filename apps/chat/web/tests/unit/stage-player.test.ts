@@ -100,5 +100,17 @@ test('news of one step is not replaced by what happens with it', (context) => {
   const { player, after } = begin(context);
   player.announce({ ...film('made'), steps: [STEP] });
   player.announce(film('died'));
-  assert.equal(after(0), 'made 0, offers died');
+  assert.equal(after(0), 'made 0 plays, offers died');
+  assert.equal(after(READ_MS), 'made 0, offers died');
+  player.announce(film('lied'));
+  assert.equal(after(0), 'lied 0 plays');
+});
+
+test('an outdated replay gives way to the offered one, or else to the live view', (context) => {
+  const { player, after } = begin(context);
+  const retract = (outdated: string) => (player.retract(({ title }) => title === outdated), after(0));
+  ['first', 'second'].forEach((title) => player.announce(film(title)));
+  assert.deepEqual(['other', 'first', 'second'].map(retract), ['first 0 plays, offers second', 'second 0 plays', 'now']);
+  ['first', 'second'].forEach((title) => player.announce(film(title)));
+  assert.equal(retract('second'), 'first 0 plays');
 });

@@ -166,9 +166,9 @@ test('each kind of story is made again from its own record', () => {
 });
 
 /** Adds these lines to the log, followed by enough time for their story to end. */
-function record(log: StoryLog, lines: string, knownLiars: number[] = []): StoryLog {
+function record(log: StoryLog, lines: string, liars: number[] = [], behaviours: string[] = []): StoryLog {
   const endUs = readTrace(lines).at(-1)?.atUs ?? 0;
-  [lines, signOfLife(endUs + 600_000)].forEach((text) => log.take(text, () => knownLiars));
+  [lines, signOfLife(endUs + 600_000)].forEach((text) => log.take(text, () => ({ liars, behaviours })));
   return log;
 }
 
@@ -189,7 +189,21 @@ test('a lying leader that withholds its messages is not said to have stopped, al
   assert.deepEqual([first?.what, first?.silent], ['The leader, machine 0, was too slow.', []]);
 });
 
-test('a repeated lie is news only after a membership change, but can always be replayed', () => {
+test('a censor is said to have ignored the message, also after a reload', () => {
+  const [story] = new StoryLog(4, record(new StoryLog(4), recording('dies'), [0], ['censor']).save()).news;
+  assert.equal(says(replay(story ?? assert.fail(), 'Replay', '', MINE))[0], 'The leader, machine 0, ignored your message.');
+});
+
+test('each made-up answer is news, so that the latest one is replayed', () => {
+  const first = answers('a', 'a', 'b');
+  const log = record(record(new StoryLog(4), first), first.replaceAll('1 10', '1 200010').replaceAll(' s7 ', ' s8 '));
+  assert.deepEqual(
+    log.news.map(({ place }) => place),
+    [8, 7],
+  );
+});
+
+test('a repeated equivocation is news only after a membership change, but can always be replayed', () => {
   const again = recording('lies').replaceAll(' 100', ' 120').replaceAll(' s1 ', ' s2 ');
   const places = ({ news, plain }: StoryLog) => [news, plain].map((stories) => stories.map(({ place }) => place));
   const first = () => record(new StoryLog(4), recording('lies'));

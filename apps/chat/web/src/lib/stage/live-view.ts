@@ -3,41 +3,30 @@
  * the user can take.
  */
 
-import { BEHAVIOURS, MORE_BEHAVIOURS } from '../status/behaviours.ts';
-import { capital, list, number, ordinal, plural } from '../text/english.ts';
+import { BEHAVIOURS, MORE_BEHAVIOURS, needsLead } from '../status/behaviours.ts';
+import { list, number, ordinal, plural } from '../text/english.ts';
+import { type Account, isLiar, type Standing } from './account.ts';
 import { type Film, quorumOf } from './film.ts';
-import type { Story } from './story.ts';
+import { leadersFault, type Story } from './story.ts';
 
-export type Machine = {
-  id: number;
-  /**
-   * A replica that was instructed to lie is `told` until this tab has seen it lie. It is then
-   * `lies` if it made up an answer, and `proven` if it signed two conflicting messages.
-   */
-  state: 'here' | 'away' | 'voteless' | 'told' | 'lies' | 'proven';
-  leads: boolean;
-  /** The faulty behaviour that the replica was given, or empty if it is honest. */
-  behaviour: string;
+export type Machine = Standing & {
+  /** Whether this user gave the replica its present behaviour. */
+  isToldByUser: boolean;
   /** The number of messages in the current room that the replica lacks. */
   behind: number;
   /** The time of day at which the replica went offline, or empty if unknown. */
   since: string;
 };
 
-export type ClusterFacts = {
-  machines: readonly Machine[];
+export type ClusterFacts = Account<Machine> & {
   /** The number of messages in the current room, or `null` if not all of them are loaded. */
   messageCount: number | null;
-  /** The stories of lies and view changes, latest first. */
-  news: readonly Story[];
+  /** The blocks that contain the user's messages in the current room. */
+  ownPlaces: readonly number[];
   /** The replay of the votes on the user's last message. */
   own: Story | undefined;
-  /**
-   * `back` is a replica that has come back online, and `sent` is the replica whose behaviour this
-   * user changed.
-   */
+  /** A replica that has just come back online. */
   back: number | null;
-  sent: number | null;
   /** The replica that the demo is replacing because this user asked for it. */
   replacing: number | null;
 };
@@ -53,15 +42,20 @@ export type Notice = { what: string; reason: string; actions: Action[] };
 export const SAMPLE_MESSAGE = 'Does this still arrive?';
 const WRITE: Action = { kind: 'write', label: `Send “${SAMPLE_MESSAGE}”` };
 
-const hasLied = (state: Machine['state']) => state === 'lies' || state === 'proven';
-export const isLiar = ({ state }: Machine) => state === 'told' || hasLied(state);
 const isGone = ({ state }: Machine) => state === 'away' || state === 'voteless';
+const cannotVote = (machine: Machine) => isGone(machine) || machine.state === 'proven';
 const isBroken = (machine: Machine) => machine.state !== 'here' || machine.behaviour !== '';
 const replay = (story: Story | undefined, label: string): Action[] =>
   story === undefined ? [] : [{ kind: 'replay', story, label }];
-const isStuck = (machines: readonly Machine[]) => machines.filter((one) => !isGone(one)).length < quorumOf(machines.length);
+const isStuck = (machines: readonly Machine[]) => machines.filter((one) => !cannotVote(one)).length < quorumOf(machines.length);
 
-const absenceOf = ({ id, state }: Machine) => `Machine ${id} ${state === 'voteless' ? 'no longer votes' : 'is offline'}`;
+const absenceOf = ({ id, state }: Machine) => `Machine ${id} ${state === 'away' ? 'is offline' : 'no longer votes'}`;
+
+function absencesOf(gone: readonly Machine[]): string {
+  return gone.length > 1 && gone.every(({ state }) => state === 'away')
+    ? `Machines ${list(gone.map(({ id }) => id))} are offline.`
+    : gone.map((one) => `${absenceOf(one)}.`).join(' ');
+}
 
 /** Returns the short cluster status that is shown above each frame. */
 export function shortStatus(machines: readonly Machine[]): string {
@@ -70,16 +64,6 @@ export function shortStatus(machines: readonly Machine[]): string {
     return 'New messages wait';
   }
   return liar ? `Machine ${liar.id} lies` : gone ? absenceOf(gone) : `All ${number(machines.length)} agree`;
-}
-
-/** Returns the recorded lie of a replica that lies now, if there is one. */
-export function currentLie({ machines, news }: Pick<ClusterFacts, 'machines' | 'news'>): Story | undefined {
-  return machines.flatMap((machine) => lieOf(machine, news) ?? [])[0];
-}
-
-function lieOf({ id, state }: Machine, news: readonly Story[]): Story | undefined {
-  const isItsLie = ({ kind, machine }: Story) => machine === id && kind !== 'dies' && (kind === 'made') === (state === 'lies');
-  return hasLied(state) ? news.find(isItsLie) : undefined;
 }
 
 /** Returns the status text for a replica's box. */
@@ -97,52 +81,59 @@ export function machineStatus({ state, behind, since }: Machine, { messageCount,
     told: 'was told to lie',
     lies: 'outvoted',
     proven: 'caught and outvoted',
+    deposed: 'lost the lead',
   }[state];
 }
 
-function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
+/** Says what a liar has done, or what it will do. */
+function liarNotice({ id, state, leads, behaviour, story }: Machine, { ownPlaces }: ClusterFacts): Notice {
+  if (state === 'deposed' && story?.kind === 'dies') {
+    const fault = leadersFault(story, ownPlaces.includes(story.place) ? 'your message' : 'a message');
+    return {
+      what: `Machine ${id} ${fault}, and lost the lead.`,
+      reason: 'The others chose a new leader, and no message was lost.',
+      actions: replay(story, 'Replay the change of leader'),
+    };
+  } else if (state !== 'told') {
+    const what = `Machine ${id} ${state === 'proven' ? 'signed two conflicting votes' : 'made up an answer'}, and was outvoted.`;
+    return { what, reason: 'The lie did not change your chat.', actions: replay(story, 'See it in slow motion') };
+  }
+  const { does, shows } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === behaviour) ?? {};
+  const will = `Machine ${id} will ${does === undefined || behaviour === 'equivocate' ? 'lie' : does}`;
+  return needsLead(behaviour) && !leads
+    ? { what: `${will} when it leads.`, reason: 'Only the leader can do that, so nothing happens for now.', actions: [] }
+    : { what: `${will} from now on.`, reason: shows ?? 'Send a message, and see that it still arrives.', actions: [WRITE] };
+}
+
+function faultNotice(facts: ClusterFacts): Notice | null {
+  const { machines, own } = facts;
   const quorum = quorumOf(machines.length);
-  const [liar, gone, leader] = [
-    machines.find(({ state }) => hasLied(state)),
-    machines.filter(isGone),
-    machines.find(({ leads }) => leads),
-  ];
-  const sent = machines.find(({ state, behaviour }) => state === 'told' || (state === 'here' && behaviour !== ''));
   if (isStuck(machines)) {
     return {
-      what: `${capital(gone.length)} machines are offline. New messages wait for a ${ordinal(quorum)} vote.`,
+      what: `${absencesOf(machines.filter(cannotVote))} New messages wait for a ${ordinal(quorum)} vote.`,
       reason: 'Your messages wait, and are delivered when enough machines are back.',
       actions: [{ kind: 'why-three', label: `Why ${number(quorum)}?` }],
     };
   }
-  if (liar) {
-    const isProven = liar.state === 'proven';
-    const what = `Machine ${liar.id} ${isProven ? 'signed two conflicting votes' : 'made up an answer'}, and was outvoted.`;
-    return { what, reason: 'The lie did not change your chat.', actions: replay(lieOf(liar, news), 'See it in slow motion') };
-  }
-  if (sent) {
-    const { does, shows } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === sent.behaviour) ?? {};
-    const what = `Machine ${sent.id} will ${does === undefined || sent.behaviour === 'equivocate' ? 'lie' : does} from now on.`;
-    return { what, reason: shows ?? 'Send a message, and see that it still arrives.', actions: [WRITE] };
-  }
-  if (gone.length === 0) {
+  const liars = machines.filter(isLiar);
+  const liar = liars.find(({ state }) => state !== 'told') ?? liars[0];
+  const gone = machines.filter(isGone);
+  const leader = machines.find(({ leads }) => leads);
+  if (liar !== undefined) {
+    return liarNotice(liar, facts);
+  } else if (gone.length === 0) {
     return null;
-  }
-  if (leader && isGone(leader)) {
+  } else if (leader?.state === 'away') {
     return {
       what: `The leader, machine ${leader.id}, is not responding.`,
       reason: 'The others will replace it in a moment.',
       actions: [],
     };
   }
-  // Skip later view changes of leaders that were only slow, because they do not explain an offline
-  // replica.
-  const latest = news.find(({ kind, machine }) => kind !== 'dies' || gone.some(({ id }) => id === machine));
-  const change = latest?.kind === 'dies' ? latest : undefined;
-  const away = gone.length === 1 ? `${gone.map(absenceOf).join()}.` : `Machines ${list(gone.map(({ id }) => id))} are offline.`;
+  const change = gone.find(({ story }) => story !== undefined)?.story;
   const hasWritten = change !== undefined && own !== undefined && own.atUs > change.atUs;
   return {
-    what: change && leader ? `Machine ${leader.id} is the new leader.` : away,
+    what: change && leader ? `Machine ${leader.id} is the new leader.` : absencesOf(gone),
     reason: `${hasWritten ? 'Your message arrived' : 'Send a message'}: ${number(quorum)} machines are enough.`,
     actions: [...replay(change, 'Replay the change of leader'), ...(hasWritten ? [] : [WRITE])],
   };
@@ -150,7 +141,7 @@ function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
 
 /** Returns the most important notice about the cluster's current state. */
 export function noticeOf(facts: ClusterFacts): Notice {
-  const { machines, messageCount, news, own, back } = facts;
+  const { machines, messageCount, latest, own, back } = facts;
   const [all, three] = [number(machines.length), number(quorumOf(machines.length))];
   if (facts.replacing !== null) {
     return {
@@ -165,7 +156,7 @@ export function noticeOf(facts: ClusterFacts): Notice {
   }
   const isLevel = machines.every(({ behind }) => behind === 0);
   if (back !== null) {
-    const change = news.slice(0, 1).find(({ kind, machine }) => kind === 'dies' && machine === back);
+    const change = latest?.kind === 'dies' && latest.machine === back ? latest : undefined;
     return {
       what: `Machine ${back} is back, and ${isLevel ? 'has caught up' : 'is catching up'}.`,
       reason: `Machine ${machines.find(({ leads }) => leads)?.id ?? 0} remains the leader.`,
@@ -183,7 +174,7 @@ export function noticeOf(facts: ClusterFacts): Notice {
 const nextLie = ({ behaviour }: Machine) => (behaviour === 'corrupt-answers' ? 'equivocate' : 'corrupt-answers');
 
 /** Returns the footer's text, and the actions that are currently possible. */
-export function footerOf({ machines, sent, replacing }: ClusterFacts): { text: string; actions: Action[] } {
+export function footerOf({ machines, replacing }: ClusterFacts): { text: string; actions: Action[] } {
   if (replacing !== null) {
     return { text: 'The replacement takes a few seconds.', actions: [] };
   }
@@ -219,9 +210,10 @@ export function footerOf({ machines, sent, replacing }: ClusterFacts): { text: s
     return { text: `Machine ${lost.id} has lost its vote.`, actions };
   }
   if (restorable !== undefined && restorable.behaviour !== 'mute') {
-    const { id, state } = restorable;
-    const another = state === 'lies' ? behaviourAction('Try another lie', restorable, nextLie(restorable)) : [];
-    const text = sent === id ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`;
+    const { id, state, isToldByUser } = restorable;
+    const another =
+      state === 'lies' || state === 'deposed' ? behaviourAction('Try another lie', restorable, nextLie(restorable)) : [];
+    const text = isToldByUser ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`;
     return { text, actions: [...another, ...makeHonest] };
   }
   return { text: `Only ${number(max)} of ${all} machines may be offline.`, actions: makeHonest };

@@ -3,7 +3,7 @@
 import { capital, list, number } from '../text/english.ts';
 import { duration, type Film, LINE, type Line, proven, quorumOf, type Step, conflictNotes, recipientsOf } from './film.ts';
 import type { Moment } from './ballots.ts';
-import { isLeaderOffline, type Story, summary } from './story.ts';
+import { isCensorship, isLeaderOffline, leadersFault, type Story, summary } from './story.ts';
 
 /** Context that is not in the record: the chat message, and how long its author waited for it. */
 export type ReplayContext = { line: Line | null; waitedMs?: number | undefined };
@@ -82,13 +82,15 @@ function change(story: Story & { kind: 'dies' }, it: string): Step[] {
   const { missed, replaced, kept, machine } = story;
   const three = capital(quorumOf(missed.ballots.length));
   const isSilent = isLeaderOffline(story);
-  const notes = isSilent ? {} : { [machine]: 'It kept the others waiting.' };
-  const [what, reason] = isSilent
-    ? ['stopped responding', 'A leader sends ten heartbeats a second, and the others notice when they stop.']
-    : ['was too slow', 'The others replace a leader that misses their timeout.'];
+  const notes = isSilent ? {} : { [machine]: isCensorship(story) ? `It ignored ${it}.` : 'It kept the others waiting.' };
+  const reason = isCensorship(story)
+    ? 'The others have received it too, and notice that the leader does not propose it.'
+    : isSilent
+      ? 'A leader sends ten heartbeats a second, and the others notice when they stop.'
+      : 'The others replace a leader that misses their timeout.';
   const last = kept && step(kept, `${begin(it)} is delayed, but not lost.`, `${three} machines are a quorum.`, { notes });
   return [
-    step(missed, `The leader, machine ${machine}, ${what}.`, reason, { notes }),
+    step(missed, `The leader, machine ${machine}, ${leadersFault(story, it)}.`, reason, { notes }),
     step(
       replaced,
       `Machine ${replaced.leader} becomes the leader.`,

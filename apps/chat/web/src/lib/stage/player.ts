@@ -45,20 +45,31 @@ export class Player {
   /** Starts a replay immediately. It stops on its last step. */
   replay(film: Film): void {
     this.offered = this.offered === film ? null : this.offered;
-    this.#show({ kind: 'film', film, scene: null, at: 0, isPlaying: film.steps.length > 1, isFlying: true });
+    this.#show({ kind: 'film', film, scene: null, at: 0, isPlaying: true, isFlying: true });
   }
 
   /** Plays the replay of a new event, or only offers it if playing would interrupt the user. */
   announce(film: Film): void {
     const { showing } = this;
-    // Require `at > 0`, because a one-step film is on its last step before the user has seen it.
-    const isOver =
-      showing.kind === 'film' && showing.scene === null && showing.at > 0 && showing.at === showing.film.steps.length - 1;
-    if (showing.kind === 'now' || isOver) {
+    const isAtEnd = showing.kind === 'film' && showing.scene === null && showing.at === showing.film.steps.length - 1;
+    // A one-step film is on its last step before the user has had the time to read it.
+    if (showing.kind === 'now' || (isAtEnd && (showing.at > 0 || !showing.isPlaying))) {
       this.offered = null;
       this.replay(film);
     } else {
       this.offered = film;
+      this.#changed();
+    }
+  }
+
+  /** Ends and withdraws the replays that `isOutdated` picks. */
+  retract(isOutdated: (film: Film) => boolean): void {
+    const { showing, offered } = this;
+    const standing = offered !== null && isOutdated(offered) ? null : offered;
+    this.offered = standing;
+    if (showing.kind === 'film' && isOutdated(showing.film)) {
+      void (standing === null ? this.backToLive() : this.replay(standing));
+    } else if (standing !== offered) {
       this.#changed();
     }
   }

@@ -15,8 +15,6 @@ const MAX_EVENTS = 4_000;
 const QUIET_US = 500_000;
 /** The interval between searches for new stories. */
 const POLL_US = 200_000;
-/** A repeated lie by the same replica within this time is not reported again. */
-const AGAIN_US = 60_000_000;
 const MAX_NEWS = 12;
 /**
  * How many ordinary commits to keep. Several are needed, because not every block has a message for
@@ -53,6 +51,9 @@ export const isNews = ({ kind }: Story) => kind !== 'agree';
 /** Returns true if the story shows the votes on one block. */
 export const isAboutVotes = ({ kind }: Story) => kind !== 'dies' && kind !== 'made';
 
+/** Returns the replicas' present conditions, which a new story keeps. */
+type Conditions = () => { liars: readonly number[]; behaviours: readonly string[] };
+
 export class StoryLog {
   /** The stories of lies and view changes, latest first. */
   news: readonly Story[] = [];
@@ -69,10 +70,10 @@ export class StoryLog {
   constructor(members: number, saved: string | null = null) {
     this.#members = members;
     try {
-      const records = JSON.parse(saved ?? '[]') as { lines: string[]; knownLiars?: number[] }[];
-      this.news = records.flatMap(({ lines, knownLiars = [] }) => {
+      const records = JSON.parse(saved ?? '[]') as { lines: string[]; knownLiars?: number[]; behaviour?: string }[];
+      this.news = records.flatMap(({ lines, knownLiars = [], behaviour = '' }) => {
         const story = findStories(readTrace(lines.join('\n')), members).find(isNews);
-        return story === undefined ? [] : { ...story, knownLiars };
+        return story === undefined ? [] : { ...story, knownLiars, behaviour };
       });
     } catch {
       // The saved data is unreadable, so start without earlier stories.
@@ -81,7 +82,7 @@ export class StoryLog {
 
   save(): string {
     return JSON.stringify(
-      this.news.map(({ place, record, knownLiars }) => ({ place, lines: record.map(({ line }) => line), knownLiars })),
+      this.news.map(({ record, knownLiars, behaviour }) => ({ lines: record.map(({ line }) => line), knownLiars, behaviour })),
     );
   }
 
@@ -97,9 +98,9 @@ export class StoryLog {
 
   /**
    * Adds trace lines. The timestamps of the replicas' heartbeats serve as the clock that decides
-   * when a story is complete. `knownLiars` returns the replicas that lie at present.
+   * when a story is complete.
    */
-  take(lines: string, knownLiars = (): readonly number[] => []): void {
+  take(lines: string, conditions: Conditions = () => ({ liars: [], behaviours: [] })): void {
     const events = readTrace(lines);
     const nowUs = events.at(-1)?.atUs ?? this.#polledUs;
     this.#events = [...this.#events, ...events].slice(-MAX_EVENTS);
@@ -110,17 +111,18 @@ export class StoryLog {
     }
     if (this.#polledUs <= this.#busyUs && Math.abs(nowUs - this.#polledUs) >= POLL_US) {
       this.#polledUs = nowUs;
-      this.#poll(nowUs, knownLiars);
+      this.#poll(nowUs, conditions);
     }
   }
 
-  #poll(nowUs: number, knownLiars: () => readonly number[]): void {
+  #poll(nowUs: number, conditions: Conditions): void {
     const sent = new Set<string>();
     for (const [name, find] of candidates(inOrder(this.#events), this.#members)) {
       const story = this.#reported.has(name) ? null : find();
       const hasEnded = story !== null && story.record.every(({ atUs }) => atUs <= nowUs - QUIET_US);
       if (hasEnded) {
-        this.#keep({ ...story, knownLiars: knownLiars() });
+        const { liars, behaviours } = conditions();
+        this.#keep({ ...story, knownLiars: liars, behaviour: behaviours[story.machine] ?? '' });
       }
       if (hasEnded || this.#reported.has(name)) {
         sent.add(name);
@@ -130,12 +132,11 @@ export class StoryLog {
   }
 
   #keep(story: Story): void {
-    const isSameLiar = ({ kind, machine, atUs }: Story) =>
-      kind !== 'dies' && story.kind !== 'dies' && machine === story.machine && atUs > story.atUs - AGAIN_US;
     // Replace the block's earlier story, because late trace lines cause a block to be processed
     // again.
     this.plain = this.plain.filter(({ place }) => place !== story.place || !isAboutVotes(story));
-    const isRepeated = this.news.some((earlier) => isSameLiar(earlier) && (earlier.kind === 'made') === (story.kind === 'made'));
+    // A replica loses its vote with its first equivocation, so a later one changes nothing.
+    const isRepeated = isAboutVotes(story) && this.news.some((one) => isAboutVotes(one) && one.machine === story.machine);
     if (isNews(story) && !isRepeated) {
       this.news = [story, ...this.news].slice(0, MAX_NEWS);
     } else if (isAboutVotes(story)) {

@@ -33,6 +33,8 @@ export type Story = Plot & {
   record: readonly TraceEvent[];
   /** The replicas that were known to lie at that time. They are never drawn as offline. */
   knownLiars?: readonly number[];
+  /** The faulty behaviour that `machine` had at that time, or empty if it was honest. */
+  behaviour?: string;
 };
 
 /** Returns true if the story's leader was replaced because it seemed to be offline. */
@@ -40,11 +42,25 @@ export function isLeaderOffline({ missed, machine, knownLiars = [] }: Story & { 
   return missed.silent.includes(machine) && !knownLiars.includes(machine);
 }
 
+/**
+ * Returns true if the story's leader was replaced for ignoring a user: it was told to, and it kept
+ * sending heartbeats or left a request to its successor.
+ */
+export function isCensorship(story: Story): boolean {
+  const isAwake = story.kind === 'dies' && (story.kept !== undefined || !story.missed.silent.includes(story.machine));
+  return isAwake && story.behaviour === 'censor';
+}
+
+/** Says why a leader was replaced. `it` names the message that waited. */
+export function leadersFault(story: Story & { kind: 'dies' }, it = 'a message'): string {
+  return isCensorship(story) ? `ignored ${it}` : isLeaderOffline(story) ? 'stopped responding' : 'was too slow';
+}
+
 /** Summarises a story in one sentence, for lists and replay offers. */
 export function summary(story: Story): string {
   const machine = `Machine ${story.machine}`;
   if (story.kind === 'dies') {
-    return `${machine} ${isLeaderOffline(story) ? 'stopped answering' : 'was too slow'}.`;
+    return `${machine} ${leadersFault(story)}.`;
   }
   const lied = `${machine} signed two conflicting votes.`;
   const titles = { agree: 'A message was committed.', made: `${machine} made up an answer.`, split: 'The chat was split.' };

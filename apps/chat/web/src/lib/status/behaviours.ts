@@ -26,8 +26,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     name: 'censor',
     does: 'ignore one person',
     about: 'As leader, ignores the next person who writes',
-    shows:
-      'While this machine leads, it ignores everything from the next person who writes. The others notice the delay, and choose a new leader.',
+    shows: 'Send a message for it to ignore. The others notice the delay, and choose a new leader.',
   },
 ];
 
@@ -50,6 +49,11 @@ export const MORE_BEHAVIOURS: readonly Behaviour[] = [
   { name: 'smart', does: 'be late now and then', about: 'As leader, delays every second batch of messages' },
   { name: 'tiny-batches', does: 'take one message at a time', about: 'As leader, even if many messages are waiting' },
 ];
+
+const OF_LEADERS = ['censor', 'half-batch', 'slow', 'slow-1ms', 'slow-10ms', 'slow-100ms', 'smart', 'tiny-batches'];
+
+/** Returns true if the behaviour has an effect only while its replica is the leader. */
+export const needsLead = (behaviour: string) => OF_LEADERS.includes(behaviour);
 
 /**
  * Returns the label of the action that ends a behaviour. A muted replica never lied, so its label

@@ -40,14 +40,44 @@ export function markOf(side: ReplicaState): Mark {
 /** The chip's texts. `short` is for phones, and `ariaLabel` is for screen readers. */
 export type Trust = { label: string; short: string; ariaLabel: string; isEnough: boolean };
 
-export const OFFLINE: Trust = { label: 'Offline', short: 'Offline', ariaLabel: 'You are offline', isEnough: false };
+/** The status while no replica is reachable. `advice` says what the user can do about it. */
+export type Outage = Trust & { advice: string };
 
-/**
- * The status while the only replica that this browser can use, which has this name, is unreachable.
- * A phone without reception may still claim to be online, so the text does not blame the replica.
- */
-export function serverDown(name: string): Trust {
-  return { label: 'Not connected', short: 'Waiting', ariaLabel: `No connection to ${midSentence(name)}`, isEnough: false };
+const CHECK_CONNECTION = 'Check your internet connection.';
+
+export const OFFLINE: Outage = {
+  label: 'Offline',
+  short: 'Offline',
+  ariaLabel: 'You are offline',
+  advice: 'This device reaches none of the machines, so their state is unknown.',
+  isEnough: false,
+};
+
+/** A phone without reception may still claim to be online, so this blames neither side. */
+export const ALL_DOWN: Outage = {
+  label: 'Not connected',
+  short: 'Waiting',
+  ariaLabel: 'No connection to any machine',
+  advice: `The state of the machines is unknown. ${CHECK_CONNECTION} If other websites work, tell the machines’ owners.`,
+  isEnough: false,
+};
+
+/** A demo on the user's own computer needs no network, so the fault lies with the demo. */
+export const DEMO_DOWN: Outage = {
+  label: 'Demo stopped',
+  short: 'Stopped',
+  ariaLabel: 'The demo has stopped',
+  advice: 'None of its machines responds. Run “outvote demo” to start it again.',
+  isEnough: false,
+};
+
+/** The status while the only replica that this browser can use, which has this name, is down. */
+export function serverDown(name: string): Outage {
+  return {
+    ...ALL_DOWN,
+    ariaLabel: `No connection to ${midSentence(name)}`,
+    advice: `It is the only machine that this browser can reach, so the state of the others is unknown. ${CHECK_CONNECTION} If other websites work, tell its owner. A second machine with HTTPS would keep you connected.`,
+  };
 }
 
 export type Sizes = Pick<Committee, 'mode' | 'n' | 'f' | 'quorum'>;
