@@ -112,7 +112,7 @@ def demo() -> None:
     running = WINDOWS.start("demo --home demo --port 5000 --no-open")
     running.expect("Ctrl-C")
     Path("sent.bin").write_bytes(os.urandom(300_000))
-    for line in ["register ada", "send lobby one", "create secret --invite-only"]:
+    for line in ["register ada", "send lobby one", "create secret"]:
         WINDOWS.run(f"chat --home demo {line}")
     index = WINDOWS.json("chat --home demo send secret --file sent.bin")["index"]
     kill_first_replica("demo", 5000)
@@ -168,7 +168,7 @@ def backups() -> None:
     for source, target, name in [(LINUX, WINDOWS, "windows"), (WINDOWS, LINUX, "linux")]:
         texts.append(f"to-{name}")
         source.run(f"chat send lobby to-{name} --home {home}")
-        source.run(f"backup to-{name} --with-client-keys --home {home}")
+        source.run(f"backup to-{name} --home {home}")
         replica.stop()
         target.run(f"backup verify to-{name}")
         home, replica = name, target.start(f"restore to-{name} --home {name} --successor --yes")

@@ -45,14 +45,13 @@ pub(crate) fn measure(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
     };
     let cluster =
         Cluster::start(program, tree.target().join(format!("history-{}", std::process::id())), port)?;
-    for (room, flag, count) in
-        [("encrypted", "--invite-only", messages), ("public", "--public", 2 * messages)]
-    {
+    for (room, flags, count) in [("encrypted", &[][..], messages), ("public", &["--public"], 2 * messages)] {
         writeln!(io::stdout(), "{room} room, {count} messages")?;
         let line =
             |number| format!("[10:00] <ada> Message {number} is about as long as a sentence in a chat.\n");
         fs::write(cluster.folder.join("2026-01-01.log"), (0..count).map(line).collect::<String>())?;
-        cluster.report("import", &["import", "2026-01-01.log", "--room", room, flag, "--yes"])?;
+        cluster
+            .report("import", &[&["import", "2026-01-01.log", "--room", room, "--yes"], flags].concat())?;
         let latest: Value =
             serde_json::from_str(&cluster.chat(&["history", room, "--limit", "1", "--output", "json"])?)?;
         let newest =
@@ -65,7 +64,6 @@ pub(crate) fn measure(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
             runs.sort();
             print_row(label, runs[REPEATS / 2])?;
         }
-        cluster.report("show --all, old message", &["show", room, &oldest, "--all"])?;
         for output in ["text", "json"] {
             let limit = count.to_string();
             cluster.report(

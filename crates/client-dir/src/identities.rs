@@ -13,6 +13,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+pub use outvote_directory::RECOVERABLE;
+
 /// The extension of an identity's file of requests that have no outcome yet.
 pub const OUTBOX: &str = "outbox";
 /// The extension of an identity's file of read positions.
@@ -31,6 +33,8 @@ pub const UNSENT: &str = "unsent";
 pub const UPLOADS: &str = "uploads";
 /// The extension of an identity's file of positions in the chat's event stream.
 pub const EVENTS: &str = "events";
+/// The extension of the file that holds a recovery code until its user has saved it elsewhere.
+pub const RECOVERY_CODE: &str = "recovery-code";
 /// The file that names the identity to use when no name is given.
 const DEFAULT_FILE: &str = "default";
 

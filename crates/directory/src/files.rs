@@ -73,6 +73,10 @@ pub enum Forgetting {
     WhenOld,
 }
 
+/// The extension of the empty file beside a user's key in [`ReplicaFile::ClientIdentities`] that
+/// says that the user has a recovery code elsewhere. Backups leave out the files of such a user.
+pub const RECOVERABLE: &str = "recoverable";
+
 /// A row of the list.
 #[derive(Clone, Copy, Debug)]
 pub struct Entry {
@@ -131,8 +135,7 @@ files! {
     Application = "config/application", Copied, Required, Kept, StopsStart, NoHistory;
     /// The committee that the owner has agreed to join (H29).
     ConfirmedCommittee = "config/confirmed-committee", Copied, Returned, Kept, AssumesWorst, NoHistory;
-    /// The setting that backups leave out [`Self::ClientFolder`]. A new directory has it. It is not
-    /// in [`Self::Settings`], because older programs reject an unknown key there.
+    /// A setting of release 0.1.5, which nothing reads any more.
     BackupWithoutClientKeys = "config/backup-without-client-keys", Copied, Returned, Kept, Harmless, NoHistory;
     /// The operator's permission to start without the cluster's first snapshot (C19).
     DownloadState = "config/download-state", Copied, Returned, Kept, Harmless, NoHistory;

@@ -24,5 +24,7 @@ pub mod restore;
 pub mod start;
 pub mod successor;
 
-pub use files::{Backup, Damage, Entry, Forgetting, ReplicaFile, Restore, SNAPSHOT_MARKER_TEXT, Successor};
+pub use files::{
+    Backup, Damage, Entry, Forgetting, RECOVERABLE, ReplicaFile, Restore, SNAPSHOT_MARKER_TEXT, Successor,
+};
 pub use refusal::{Reason, Refusal, Remedy};

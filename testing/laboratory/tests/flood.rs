@@ -168,7 +168,7 @@ fn thousands_of_silent_connections_cost_one_replica_little_and_do_not_affect_oth
     let stage = Stage { variables: vec![("OUTVOTE_TIMEOUTS__VIEW_MS", "2000")], ..Stage::new(PROGRAM) };
     let demo = Demo::start_in(stage, &[]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     let count = crowd();
     a_crowd_comes_and_goes(&demo, count);
     if count < CROWD {

@@ -110,6 +110,11 @@ pub enum Notice {
     },
     /// The chat does not have the newest rules version yet. Saved requests are sent once it has.
     Upgrading,
+    /// The user has a new recovery code, which so far exists only in the user's directory.
+    RecoveryCodeCreated {
+        /// The file that holds the code. Move it to a safe place on another disk.
+        file: PathBuf,
+    },
 }
 
 impl Display for Notice {
@@ -173,6 +178,12 @@ impl Display for Notice {
                  program is closed"
             ),
             Self::Upgrading => write!(f, "{UPGRADING}. Your changes are sent afterwards"),
+            Self::RecoveryCodeCreated { file } => write!(
+                f,
+                "your recovery code is in {}. Move that file to a safe place on another disk. The code restores your \
+                 name and rooms if you lose this directory, and anyone who finds it could become you",
+                file.display()
+            ),
             Self::Retrying { reason } => write!(f, "{reason}; trying again"),
             Self::QueuedMessageDropped { reason } => write!(f, "a queued message was not sent: {reason}"),
             Self::UploadCancelled { name, was_submitted: false } => {

@@ -2,7 +2,7 @@
 
 use crate::commands::{Command, JoinRoom, prepare_join, set_up_from_link};
 use crate::context::{CommandContext, UserOptions};
-use crate::devices::{warn_after, warn_during};
+use crate::devices::{ask_for_code, offer_code, warn_after, warn_during};
 use crate::error::CommandError;
 use crate::tui::Tui;
 use clap::{Args, Subcommand};
@@ -77,14 +77,17 @@ impl Chat {
                 return done.map_err(|failure| runtime.block_on(context.explain_failure(failure)));
             }
             Command::Import(command) => return command.run(context, output),
-            command => runtime
-                .block_on(command.run(&context))
-                .and_then(|command_output| command_output.print(output)),
+            command => runtime.block_on(command.run(&context)).and_then(|mut command_output| {
+                let code_for = command_output.code_for.take();
+                command_output.print(output)?;
+                code_for.map_or(Ok(()), |name| offer_code(&context.for_user(&name)))
+            }),
         };
         let done = runtime.block_on(warn_after(&context, done));
         if done.is_ok() && context.is_connected() {
             runtime.block_on(send_earlier_messages(&context));
             runtime.block_on(context.maintain_keys());
+            runtime.block_on(ask_for_code(&context))?;
         }
         done.map_err(|failure| runtime.block_on(context.explain_failure(failure)))
     }

@@ -79,7 +79,12 @@ impl Deref for CommandContext {
 }
 
 async fn people(reader: &Reader, needs_profiles: bool) -> People {
-    if needs_profiles { reader.people_with_profiles().await } else { reader.known_people() }
+    if needs_profiles {
+        return reader.people_with_profiles().await;
+    }
+    let mut people = reader.known_people();
+    reader.note_twins(&mut people).await;
+    people
 }
 
 impl CommandContext {

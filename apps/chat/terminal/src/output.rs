@@ -11,11 +11,13 @@ pub(crate) struct CommandOutput {
     pub(crate) text: String,
     /// An error to report after printing the output, if the command only partly succeeded.
     pub(crate) failure: Option<CommandError>,
+    /// The user who is offered their new recovery code after the output.
+    pub(crate) code_for: Option<String>,
 }
 
 impl CommandOutput {
     pub(crate) fn new(value: Value, text: impl Into<String>) -> Self {
-        Self { value, text: text.into(), failure: None }
+        Self { value, text: text.into(), failure: None, code_for: None }
     }
 
     /// Creates an output with the cluster's response as its JSON and `text` as its text.

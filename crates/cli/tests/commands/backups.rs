@@ -190,7 +190,7 @@ fn the_manuals_commands_back_up_a_busy_replica_and_restore_its_dead_disk() {
     let [first, _second, _third, last] =
         [0, 1, 2, 3].map(|id| Running::start(&stage, &format!("net/replica-{id}")));
     chat_goes_on(&stage, "net", "ada");
-    json(&stage, "chat create lobby --home net");
+    json(&stage, "chat create lobby --public --home net");
     let save = format!("{} --home net/replica-3", manual_command("backup"));
     back_up_under_load(&stage, &save);
     let index = only_new_blobs_are_copied_and_deleted_ones_leave(&stage, &save);

@@ -60,10 +60,11 @@ fn a_corrupt_import_is_reported_with_a_fix_and_overwrites_nothing() {
     let demo = Demo::start(PROGRAM, &[]);
     let folder = demo.stage.path("demo/client/import");
     fs::write(demo.stage.path("a.log"), "[10:00] <ada> hello\n").unwrap();
-    let import = || demo.run(&["chat", "import", "a.log", "--room", "lobby"]);
+    let import = || demo.run(&["chat", "import", "a.log", "--room", "lobby", "--public"]);
 
-    let done =
-        ended(without_room(&demo.stage, "chat import a.log --room lobby --home demo").output().unwrap());
+    let done = ended(
+        without_room(&demo.stage, "chat import a.log --room lobby --public --home demo").output().unwrap(),
+    );
     assert_says(&done, 1, &["cannot write", "free space"]);
     let is_whole = fs::read_dir(&folder).unwrap().all(|file| file.unwrap().file_name() == "lock");
     assert!(is_whole, "no half of a file takes the room that is missing");

@@ -107,7 +107,7 @@ fn operators_see_missing_blobs_and_push_failures_and_a_file_survives_a_snapshot(
     let file: Vec<u8> = (0..300_000_u32).flat_map(u32::to_le_bytes).collect();
     fs::write(demo.stage.path("numbers"), &file).unwrap();
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     subscribe_to_unlisted_host(&demo);
     let index = demo.json(&["chat", "send", "lobby", "--file", "numbers"])["index"].to_string();
     problems_are_reported(&demo.stage);

@@ -83,7 +83,9 @@ fn timestamps_in_the_future_are_explained() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let ahead: Vec<Running> = (0..4).map(|id| start_off(&stage, id, &library, "+400d")).collect();
     wait_for_quorum(&stage, "net");
-    for words in [&["register", "ada"][..], &["create", "lobby"], &["send", "lobby", "from next year"]] {
+    for words in
+        [&["register", "ada"][..], &["create", "lobby", "--public"], &["send", "lobby", "from next year"]]
+    {
         stage.done(&[&["chat"], words, &["--home", "net"]].concat());
     }
     drop(ahead);

@@ -42,9 +42,8 @@ fn tampering_is_noticed(stage: &Stage, receipt: &Path) {
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 fn the_demo_keeps_working_through_a_leader_crash_a_liar_and_a_restart() {
     let mut demo = Demo::start(PROGRAM, &[]);
-    for arguments in [["chat", "register", "ada"], ["chat", "create", "lobby"]] {
-        demo.done(&arguments);
-    }
+    demo.register(&["ada"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     a_second_one_leaves_it_alone(&demo);
     it_knows_the_keys_of_no_other_application(&demo);
     let greeting = || fs::read_to_string(demo.stage.path("demo.log")).unwrap();
@@ -217,7 +216,7 @@ fn an_import_is_done_once(demo: &Demo) {
     let log =
         "[10:00] <ada> another ada\n[10:01] <ben> hi\nnonsense\n[10:02] <cy> \u{fc}ber\n[10:03] <ben> bye\n";
     fs::write(demo.stage.path("a.log"), log).unwrap();
-    let arguments = ["chat", "import", "a.log", "--room", "logs", "--skip-unreadable"];
+    let arguments = ["chat", "import", "a.log", "--room", "logs", "--public", "--skip-unreadable"];
     let report = demo.json(&arguments);
     // Ada's own words stand under her own name, as everybody's do, in the file's order.
     assert_eq!((report["messages"].as_u64(), report["posted"].as_u64()), (Some(4), Some(4)), "{report}");
@@ -254,7 +253,7 @@ fn a_demo_can_be_reset_in_place() {
     let mut demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
     // In its first second a demonstration may have none.
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     send(&demo, "gone soon", &[]);
     a_demonstration_with_a_strangers_file_goes_on(&demo);
     let cluster = || demo.json(&["status"])["cluster"].clone();
@@ -280,7 +279,7 @@ fn a_demo_can_be_reset_in_place() {
         (is_there && all).then_some(())
     });
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     send(&demo, "a new beginning", &[]);
     until_is(&["a new beginning"], || history(&demo, "lobby"));
     assert_eq!(demo.stop(), Some(0));

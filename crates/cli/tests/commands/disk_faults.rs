@@ -36,8 +36,8 @@ fn three_others(stage: &Stage) -> Vec<Running> {
 
 fn open_lobby(stage: &Stage) {
     chat_goes_on(stage, "net", "ada");
-    for arguments in [["chat", "create", "lobby"], ["chat", "join", "lobby"]] {
-        assert_eq!(stage.run(&[&arguments[..], &["--home", "net"]].concat()).code, 0);
+    for arguments in [&["chat", "create", "lobby", "--public"][..], &["chat", "join", "lobby"]] {
+        assert_eq!(stage.run(&[arguments, &["--home", "net"]].concat()).code, 0);
     }
 }
 

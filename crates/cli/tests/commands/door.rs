@@ -155,7 +155,7 @@ fn imports_under_her_own_name(stage: &Stage) {
     let log = "[09:00] <ada> a question\n[09:01] <ben> an answer\n[09:02] <oak> a regret\n";
     fs::write(stage.path("2015-02-04.log"), log).unwrap();
     let import = |file: &str| {
-        stage.json(&["chat", "import", file, "--room", "past", "--home", "ada", "--as", "ada"])["posted"]
+        stage.json(&["chat", "import", file, "--room", "past", "--public", "--home", "ada", "--as", "ada"])["posted"]
             .clone()
     };
     assert_eq!(import("2015-02-04.log"), 3);

@@ -64,8 +64,8 @@ fn talk(stage: &Stage) {
     says(&["react", OPEN, "0", "ibexes"]);
     says(&["send", OPEN, "--file", "jerboa.txt"]);
     says(&["remove", CLOSED, GUEST]);
-    for words in [["create", OPEN], ["join", "lemming"], ["join", CLOSED]] {
-        let refused = stage.run(&[&["chat"], &words[..], &["--as", GUEST, "--home", "net"]].concat());
+    for words in [&["create", OPEN, "--public"][..], &["join", "lemming"], &["join", CLOSED]] {
+        let refused = stage.run(&[&["chat"], words, &["--as", GUEST, "--home", "net"]].concat());
         assert!(refused.code == 3 && refused.err.contains(words[1]), "its author is told: {refused:?}");
     }
     says(&["send", OPEN, LAST]);

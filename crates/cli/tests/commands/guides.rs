@@ -231,7 +231,7 @@ fn the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message() {
     assert!(walk.link.starts_with(public), "{}", walk.link);
     assert!(!walk.network.host("ada").background_output().contains("/#"), "a replica's log has no link");
     // A guest's own links lead to the address that she was invited to.
-    walk.run(GUEST, "outvote chat create hut");
+    walk.run(GUEST, "outvote chat create hut --public");
     let output = walk.network.host(GUEST).run("outvote chat invite hut");
     assert!(output.starts_with(public), "{output}");
 }

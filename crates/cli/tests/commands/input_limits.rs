@@ -52,8 +52,8 @@ const KEPT_FILES: [(&str, &str, &str); 7] = [
     ("net/replica-0/keys/consensus.key", "outvote start --home net/replica-0", "consensus.key"),
     ("demo/committee.toml", "outvote chat rooms", "longer than"),
     ("demo/client/identities/ada.key", "outvote chat register ada", "ada.key"),
-    ("demo/client/import/nicks.json", "outvote chat import small --room a", "longer than"),
-    ("demo/client/import/unfinished.json", "outvote chat import small --room a", "longer than"),
+    ("demo/client/import/nicks.json", "outvote chat import small --room a --public", "longer than"),
+    ("demo/client/import/unfinished.json", "outvote chat import small --room a --public", "longer than"),
 ];
 
 /// Creates a private file of [`HUGE`] bytes that begins with `start`.

@@ -81,7 +81,7 @@ fn a_later_link_names_its_committee(stage: &Stage) {
 
 fn links_lead_to_the_inviters_machine(stage: &Stage, port: u16) {
     chat(stage, "net/replica-2", &["register", "cy"]);
-    chat(stage, "net/replica-2", &["create", "hut"]);
+    chat(stage, "net/replica-2", &["create", "hut", "--public"]);
     let link = invite(stage, "net/replica-2", "hut");
     assert!(link.starts_with(&format!("http://127.0.0.1:{}/#", port + 2)), "{link}");
     assert_eq!(Invitation::replicas_in(&link), [102, 103, 100].map(|at| format!("127.0.0.1:{}", port + at)));

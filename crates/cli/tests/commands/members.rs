@@ -355,7 +355,7 @@ fn the_advice_during_a_replacement_is_correct_and_can_be_followed() {
     old.says(&["consensus key file was deleted", "backup"]);
     old.stop();
     comes_to_say(stage, &format!("doctor {ada}"), &[0, 1], &advice);
-    says(stage, &format!("chat create attic {ada}"), 0, &[]);
+    says(stage, &format!("chat create attic --public {ada}"), 0, &[]);
 
     for (line, code) in
         [("status --home away", 0), ("doctor --home away", 1), ("committee show --home away", 0)]

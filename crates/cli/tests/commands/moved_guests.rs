@@ -42,7 +42,7 @@ fn a_new_link_or_a_fetch_leads_a_guest_to_the_successor_only_with_proof() {
 
     done(&stage, &["committee", "fetch", "--from", &address, "--home", "ben"]);
     chat(&stage, "ben", &["send", "lobby", "fetched"]);
-    chat(&stage, "ben", &["create", "hut"]);
+    chat(&stage, "ben", &["create", "hut", "--public"]);
     let link = chat(&stage, "ben", &["invite", "hut", "--people", "2"]).lines().next().unwrap().to_owned();
     done(&stage, &["join", &link, "--home", "cy"]);
     chat(&stage, "cy", &["send", "lobby", "linked"]);

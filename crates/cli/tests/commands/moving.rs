@@ -20,7 +20,7 @@ fn stopped_chat(stage: &Stage) {
         until_owner_link_is_open(stage, name, [port]);
     }
     stage.done(&["chat", "register", "ada", "--home", "ada"]);
-    done(stage, &["chat", "create", "garden", "--home", "ada"]);
+    done(stage, &["chat", "create", "garden", "--public", "--home", "ada"]);
     done(stage, &["chat", "send", "garden", "before", "--home", "ada"]);
     stop_leader_last(stage, running);
 }

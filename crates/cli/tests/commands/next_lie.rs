@@ -10,7 +10,7 @@ use std::fs;
 fn start_with_lobby() -> Demo {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     demo
 }
 

@@ -201,8 +201,8 @@ fn a_replica_reports_its_open_file_limit_once() {
 
 /// Says something in a room, again and again.
 fn talk(stage: &Stage, count: usize) {
-    for arguments in [["chat", "create", "lobby"], ["chat", "join", "lobby"]] {
-        assert_eq!(stage.run(&[&arguments[..], &["--home", "net"]].concat()).code, 0);
+    for arguments in [&["chat", "create", "lobby", "--public"][..], &["chat", "join", "lobby"]] {
+        assert_eq!(stage.run(&[arguments, &["--home", "net"]].concat()).code, 0);
     }
     for number in 0..count {
         let done = stage.run(&["chat", "send", "lobby", &format!("message {number}"), "--home", "net"]);
@@ -273,7 +273,7 @@ fn talk_is_everywhere(stage: &Stage) {
 fn ctrl_c_during_sending_causes_no_duplicate_and_no_gap() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    let whole = time_of(|| demo.done(&["chat", "create", "lobby"]));
+    let whole = time_of(|| demo.done(&["chat", "create", "lobby", "--public"]));
     let mut agreed = Vec::new();
     for number in 0..12 {
         let text = format!("message {number}");

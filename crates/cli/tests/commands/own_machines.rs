@@ -124,7 +124,7 @@ fn four_separately_created_replicas_form_a_chat_cluster_with_receipts() {
     the_doctor_compares_all_clocks(&stage);
 
     done(&stage, &["chat", "register", "ada", "--home", "ada"]);
-    done(&stage, &["chat", "create", "lobby", "--home", "ada"]);
+    done(&stage, &["chat", "create", "lobby", "--public", "--home", "ada"]);
     done(&stage, &["chat", "send", "lobby", "hello", "--home", "ada", "--receipt", "proof.json"]);
     done(&stage, &["chat", "register", "ben", "--home", "ben"]);
     done(&stage, &["chat", "send", "lobby", "hello ada", "--home", "ben"]);
@@ -157,9 +157,7 @@ fn a_chat_has_the_newest_rules_although_one_of_four_replicas_is_offline_from_the
     wait_for_quorum(&stage, "ada");
     let rooms = stage.done(&["chat", "rooms", "--home", "ada"]).out;
     assert!(rooms.starts_with("lobby "), "{rooms}");
-    for words in
-        ["register ada", "send lobby hello", "react lobby 0 👍", "create plans --invite-only", "invite plans"]
-    {
+    for words in ["register ada", "send lobby hello", "react lobby 0 👍", "create plans", "invite plans"] {
         let words = ["chat"].into_iter().chain(words.split(' ')).chain(["--home", "ada"]);
         stage.done(&words.collect::<Vec<_>>());
     }

@@ -40,7 +40,7 @@ async fn place_of(client: &Client, kind: ResultKind) -> (u64, u32) {
 fn the_receipt_of_a_held_message_does_not_claim_that_it_was_posted() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     let file = load_committee(&demo.stage.path("demo/committee.toml")).unwrap();
     let clients = Domain::clients(&file.committee.cluster_id());
     let keys = Arc::new(KeyPair::generate().unwrap());

@@ -31,10 +31,10 @@ fn a_member_of_a_lost_successor_follows_a_second_attempt() {
     done(&stage, &["testnet", "-o", "net", "--mode", "federated", "-n", "3", "--starting-port", &port]);
     let replicas = [0, 1, 2].map(|id| Running::start(&stage, &format!("net/replica-{id}")));
     chat_goes_on(&stage, BEN, "ben");
-    chat(&stage, BEN, &["create", "hut", "--invite-only"]);
+    chat(&stage, BEN, &["create", "hut"]);
     chat(&stage, BEN, &["send", "hut", "kept"]);
     all_reach_each_other(&stage, "net");
-    done(&stage, &["backup", "backup", "--with-client-keys", "--home", ADA]);
+    done(&stage, &["backup", "backup", "--home", ADA]);
     let codes = [ADA, BEN].map(|home| code_of(&stage, home)).join(",");
     drop(replicas);
 
@@ -87,7 +87,7 @@ fn an_owner_whose_later_backup_is_refused_starts_the_successor_with_the_printed_
     chat(&stage, BEN, &["send", "lobby", "later"]);
     until_is(&["later"], || texts(&stage, "lobby", "eve"));
     all_reach_each_other(&stage, BEN);
-    done(&stage, &["backup", "new", "--with-client-keys", "--home", BEN]);
+    done(&stage, &["backup", "new", "--home", BEN]);
     let bens_code = code_of(&stage, BEN);
     drop((ada, ben, cy));
     let settings = intact(&stage.path("new")).home().config();

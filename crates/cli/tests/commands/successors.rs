@@ -44,7 +44,7 @@ fn start_chat(stage: &Stage) -> [Running; 4] {
     for guest in ["gus", "hal"] {
         stage.done(&["join", &link, "--as", guest, "--home", guest]);
     }
-    chat(stage, "gus", &["create", "hut", "--invite-only"]);
+    chat(stage, "gus", &["create", "hut"]);
     chat(stage, "gus", &["invite", "hut", "hal"]);
     chat(stage, "gus", &["send", "hut", "first"]);
     replicas
@@ -228,11 +228,11 @@ fn a_chat_returns_from_backups_and_clients_keep_what_they_knew() {
     stage.done(&["join", &invite(&stage, ADA, "lobby"), "--as", "ben", "--home", BEN]);
     let file = send_file(&stage, "a file");
     until_level(&stage, 4);
-    done(&stage, &["backup", "adas-backup", "--with-client-keys", "--home", ADA]);
+    done(&stage, &["backup", "adas-backup", "--home", ADA]);
     chat(&stage, "gus", &["send", "hut", "only in Ben's backup"]);
     let written = texts(&stage, "hut", "gus");
     until_level(&stage, 4);
-    done(&stage, &["backup", "bens-backup", "--with-client-keys", "--home", BEN]);
+    done(&stage, &["backup", "bens-backup", "--home", BEN]);
     chat(&stage, "gus", &["remove", "hut", "hal"]);
     for (room, text) in [("hut", "lost"), ("lobby", "lost"), ("lobby", "lost too")] {
         chat(&stage, "gus", &["send", room, text]);

@@ -13,11 +13,6 @@ pub const BACKUP_KEYS: &[(&str, &str)] = &[
         "dir",
         "The absolute path of a directory, ideally on another disk, in which the replica keeps a daily backup.",
     ),
-    (
-        "without_client_keys",
-        "If true, backups leave out client/, which has the keys of this machine's users. They also do \
-         while the file config/backup-without-client-keys exists.",
-    ),
     ("allow_readable", "If true, backups may go to a file system without permissions, such as exFAT."),
 ];
 
@@ -25,8 +20,6 @@ pub const BACKUP_KEYS: &[(&str, &str)] = &[
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Options {
-    /// Leaves out `client/`.
-    pub without_client_keys: bool,
     /// Accepts a directory that other users can read.
     pub allow_readable: bool,
 }
@@ -38,9 +31,9 @@ pub struct Options {
 pub struct BackupConfig {
     /// The backup directory.
     pub dir: PathBuf,
-    /// Leaves out `client/`, which has the keys of this machine's users.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub without_client_keys: bool,
+    /// Stored settings may have this key, which has no effect.
+    #[serde(default, skip_serializing, rename = "without_client_keys")]
+    _retired: bool,
     /// Accepts a directory that other users can read, such as one on an exFAT disk.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_readable: bool,
@@ -50,7 +43,7 @@ impl BackupConfig {
     /// Creates the settings for a daily backup in `dir`, which must be an absolute path.
     #[must_use]
     pub const fn new(dir: PathBuf) -> Self {
-        Self { dir, without_client_keys: false, allow_readable: false }
+        Self { dir, _retired: false, allow_readable: false }
     }
 
     pub(crate) fn check(&self) -> Result<(), String> {
@@ -63,6 +56,6 @@ impl Options {
     /// Returns the choices in the settings.
     #[must_use]
     pub const fn of(config: &BackupConfig) -> Self {
-        Self { without_client_keys: config.without_client_keys, allow_readable: config.allow_readable }
+        Self { allow_readable: config.allow_readable }
     }
 }

@@ -22,10 +22,6 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The contents of [`ReplicaFile::BackupWithoutClientKeys`], which no program reads.
-const WITHOUT_CLIENT_KEYS: &str = "While this file exists, backups leave out the keys of this machine's \
-    command-line users.\nThose keys open their encrypted conversations. Delete this file to include them.\n";
-
 /// A replica directory (`--home`), which holds one replica's keys, configuration and data.
 #[derive(Clone, Debug)]
 pub struct NodeDir {
@@ -217,7 +213,6 @@ impl NodeDir {
         let directory = NewDirectory::begin(&home.root, is_top_folder)?;
         let keys = NodeKeys { consensus: generate()?, link };
         write(&home.config(), &Settings::commented(listen, http))?;
-        write(&home.root.join(ReplicaFile::BackupWithoutClientKeys), WITHOUT_CLIENT_KEYS)?;
         create_parent_dir(&home.link_key())?;
         KeyFile::save(&home.link_key(), KeyRole::Link, &keys.link)?;
         // Durability rules: the initial voting state is created together with the key, because a

@@ -9,27 +9,25 @@ use crate::common::time_format::{format_duration, now_us};
 use crate::hooks::Hooks;
 use clap::{Args, Subcommand};
 use outvote::NodeDir;
-use outvote::setup::steps::{back_up_with, backup_options};
+use outvote::setup::steps::back_up_with;
 use outvote_node::Settings;
-use outvote_node::backup::{self, BackupError, Cause, Record, Summary};
+use outvote_node::backup::{self, BackupError, Cause, Options, Record, Summary};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// The number of damaged files that a message names.
 const DAMAGE_SHOWN_MAX: usize = 20;
-const CLIENT_KEYS: &str = "\nIt includes client/, with the keys of anybody who uses the command-line client in this \
-    directory. Those keys open their encrypted conversations, including later ones. To leave them out of one \
-    backup, pass --without-client-keys. For every backup, create the file config/backup-without-client-keys.";
-const NO_CLIENT_KEYS: &str = "\nIt leaves out client/, with the keys of anybody who uses the command-line client in \
-    this directory. After a restore, those people need another device or a recovery code. The keys open their encrypted \
-    conversations. To include them in one backup, pass --with-client-keys. For every backup, delete the file \
-    config/backup-without-client-keys, and do not set backup.without_client_keys.";
+const CLIENT_KEYS: &str = "\nIt includes the keys of this directory's users who have not saved a recovery code, \
+    because they have no other way in. Those keys open their encrypted conversations. Later backups leave out each \
+    user who has run `outvote chat devices code`.";
+const NO_CLIENT_KEYS: &str = "\nIt has no keys of users. After a restore, anybody who used the command-line client in \
+    this directory runs `outvote chat recover` with their recovery code.";
 
 /// Saves a replica's state, files, settings and keys in a directory, even while the replica runs.
 ///
 /// A later run into the same directory replaces the backup, and copies only new or damaged files.
-/// The backup is not encrypted, and has the replica's secret keys. It leaves out the keys of this
-/// machine's users while the file `config/backup-without-client-keys` exists.
+/// The backup is not encrypted, and has the replica's secret keys. It also has the keys of each
+/// user of this directory who has not saved a recovery code.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote backup /mnt/backup/ada --home ./ada")]
 pub struct Backup {
@@ -40,13 +38,6 @@ pub struct Backup {
     dir: Option<PathBuf>,
     #[command(flatten)]
     home_dir: HomeDir,
-    /// Includes the keys of this machine's users (`client/`), with which anybody who has the backup
-    /// can act as those users, and read their encrypted conversations.
-    #[arg(long, conflicts_with = "without_client_keys")]
-    with_client_keys: bool,
-    /// Leaves those keys out of this backup, whatever the settings are.
-    #[arg(long)]
-    without_client_keys: bool,
     /// Accepts a directory that other users can read, such as one on an exFAT disk.
     #[arg(long)]
     allow_readable: bool,
@@ -85,25 +76,14 @@ impl Backup {
             )));
         }
         let configured = Settings::load(&home.config())?.backup;
-        let mut options = backup_options(&home, configured.as_ref());
+        let mut options = configured.as_ref().map(Options::of).unwrap_or_default();
         options.allow_readable |= self.allow_readable;
         let dir = self.dir.or_else(|| Some(configured.as_ref()?.dir.clone())).ok_or_else(|| {
             Failure::usage(
                 "the backup directory is missing. Pass it as in `outvote backup DIR`, or set backup.dir",
             )
         })?;
-        let is_left_out = options.without_client_keys;
-        options.without_client_keys = self.without_client_keys || (is_left_out && !self.with_client_keys);
         let summary = back_up_with(&home, &dir, options, || hooks.application(&home, None))?;
-        if options.without_client_keys && !summary.without_client_keys {
-            return Err(Failure::failed(
-                "the backup includes the users' keys, because the running replica has an older version. \
-                 Restart it with this program, and make the backup again",
-            ));
-        }
-        if self.without_client_keys && configured.is_some() && !is_left_out {
-            note("warning: daily backups still include the users' keys. Set backup.without_client_keys too.");
-        }
         if output == Output::Text && backup::shares_disk(&home, &dir) {
             note("warning: this backup is on the replica's own disk. Copy it to another one.");
         }

@@ -3,7 +3,7 @@
 use super::{SetupError, files};
 use outvote_ledger::Application;
 use outvote_node::backup::{self, Cause, Options, Summary};
-use outvote_node::{BackupConfig, DataDir, NodeDir, Settings};
+use outvote_node::{DataDir, NodeDir, Settings};
 use outvote_types::Sequence;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -49,16 +49,8 @@ pub fn back_up(
             "{root} has no replica that has joined a cluster; check the path"
         )));
     }
-    let options = backup_options(dir, Settings::load(&dir.config())?.backup.as_ref());
+    let options = Settings::load(&dir.config())?.backup.as_ref().map(Options::of).unwrap_or_default();
     back_up_with(dir, to.as_ref(), options, || Ok(Box::new(application) as _)).map(BackupSummary)
-}
-
-/// Returns the options that the replica's directory and its `[backup]` section choose.
-#[must_use]
-pub fn backup_options(dir: &NodeDir, configured: Option<&BackupConfig>) -> Options {
-    let mut options = configured.map(Options::of).unwrap_or_default();
-    options.without_client_keys = backup::leaves_out_client_keys(dir, configured);
-    options
 }
 
 /// Like [`back_up`], but with these options. Only a stopped replica needs the application.

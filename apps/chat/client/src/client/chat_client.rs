@@ -89,6 +89,9 @@ impl ChatClient {
     /// expired. A call with another link to the same chat also enters that link's room, and
     /// finds the chat's replicas again if they have moved.
     ///
+    /// Except in a demo, joining also creates a recovery code. The code is never logged:
+    /// [`Notice::RecoveryCodeCreated`] names the file that holds it.
+    ///
     /// # Errors
     /// Fails if the link is incomplete, no longer valid or for another chat than the directory, if
     /// the name is taken, or if too few replicas can be reached.
@@ -117,6 +120,9 @@ impl ChatClient {
             session.join(&invitation, Invitation::title_in(link)).await?;
             // Publish the encryption key now, so that the room's next key reaches this device.
             session.maintain_keys().await;
+            if Box::pin(session.ensure_recovery_code()).await?.is_some() {
+                session.frontend.notice(&Notice::RecoveryCodeCreated { file: session.recovery_code_file()? });
+            }
             session.require_keyring()?.update(|data| data.redeemed.insert(link_key))?;
         }
         Ok(Self { handle: Arc::new(Handle::start(session, notices)) })

@@ -7,29 +7,31 @@ use outvote_chat_core::{PersonName, RoomSummary};
 
 impl ChatClient {
     /// Tells a room's members that the user has read its messages up to and including `index`. It
-    /// also ends the user's typing. Without this call or [`ChatClient::set_typing`], nobody learns
-    /// what the user has read.
+    /// also ends the user's typing. Without this call, nobody learns what the user has read.
     ///
-    /// A read mark costs no block. If it follows another within a second, or if no replica
-    /// responds, the background task sends it later. A mark that the replicas refuse is dropped.
+    /// A read mark costs no block. The call returns once the replicas have the mark, and sends at
+    /// most five a second. If no replica responds, the background task sends the mark later. A mark
+    /// that the replicas refuse is dropped.
     ///
     /// # Errors
     /// Fails if the user cannot read the room, or if too few replicas respond.
     pub async fn mark_read(&self, room: &str, index: u64) -> Result<(), Error> {
         let summary = self.summary(room).await?;
         let next = index.saturating_add(1).min(summary.next_index);
-        self.send_mark(&summary.room, Reading { next, ..Reading::default() }).await;
+        self.handle.session.queue_mark(&summary.room, Reading { next, ..Reading::default() });
+        // After a failure the mark stays queued for the background task.
+        let _ = self.handle.session.flush_marks().await;
         Ok(())
     }
 
     /// Shows the user as typing for six seconds, or ends that. Repeat the call every four seconds
-    /// while the work lasts. It is sent like [`ChatClient::mark_read`], with the user's position.
+    /// while the work lasts. The background task sends it, at most once a second.
     ///
     /// # Errors
     /// Fails like [`ChatClient::mark_read`].
     pub async fn set_typing(&self, room: &str, is_typing: bool) -> Result<(), Error> {
         let summary = self.summary(room).await?;
-        self.send_mark(&summary.room, Reading { is_typing, ..Reading::default() }).await;
+        self.handle.session.queue_mark(&summary.room, Reading { is_typing, ..Reading::default() });
         Ok(())
     }
 
@@ -43,7 +45,7 @@ impl ChatClient {
         let session = &self.handle.session;
         let room = self.summary(room).await?.room;
         let message = session.reader().await?.message(&room, index).await?;
-        Ok(names(session.room_marks(&room).await?.readers(index, &message.key)))
+        Ok(names(session.room_marks(&room).await?.readers(index, &message.key, message.time_us)))
     }
 
     /// Returns the unique names of the other members who are typing in a room.
@@ -59,12 +61,6 @@ impl ChatClient {
         let session = &self.handle.session;
         let room = session.resolve_room(room).await?;
         session.reader().await?.summary(&room).await.map_err(|error| self.handle.with_room_names(error))
-    }
-
-    async fn send_mark(&self, room: &str, reading: Reading) {
-        self.handle.session.queue_mark(room, reading);
-        // After a failure the mark stays queued for the background task.
-        let _ = self.handle.session.send_marks(false).await;
     }
 }
 

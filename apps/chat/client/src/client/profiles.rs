@@ -31,7 +31,7 @@ impl ChatClient {
     /// # Errors
     /// Fails if the display name or the picture is invalid, or if the chat does not support
     /// profiles yet. A display name that looks like a name of another user has the
-    /// [rejection code](Error::rejection_code) `name-taken`.
+    /// [rejection code](Error::rejection_code) `name-too-similar`.
     pub async fn set_profile(&self, change: &ProfileChange) -> Result<(), Error> {
         self.handle.session.set_profile(change).await
     }

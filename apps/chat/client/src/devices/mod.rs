@@ -5,6 +5,7 @@
 //! [`ChatSession::link_this_device`](crate::session::ChatSession::link_this_device). [`Recovery`]
 //! adds a device with a recovery code instead.
 
+mod first_code;
 mod link_offer;
 mod link_request;
 mod new_device;

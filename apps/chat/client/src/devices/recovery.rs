@@ -5,6 +5,7 @@ use super::state::{DeviceState, catch_up, device_tampering, is_listed, next_list
 use crate::e2ee::Device;
 use crate::error::{Error, Remedy};
 use crate::session::ChatSession;
+use crate::store::Hex;
 use outvote_chat_core::devices::{
     Chain, CodeOwner, DeviceEntry, DeviceRecord, DeviceRefusal, MAX_DEVICES, RecoveryCode,
 };
@@ -18,6 +19,8 @@ impl DeviceState {
         code: &RecoveryCode,
     ) -> Result<(), Error> {
         let me = session.sender()?.key();
+        // The list may be committed after this process has ended. Maintenance then shares the keys.
+        session.require_keyring()?.update(|data| data.unshared_code = Hex::of(&code.keys().public_key()))?;
         let is_kept = |key: &PublicKey, record: &DeviceRecord| is_listed(key, record) && !record.is_code;
         let next =
             |chain: &Chain| next_list((chain, me), is_kept, Vec::new(), vec![code.listed(&chain.person())]);

@@ -2,6 +2,7 @@
 
 use crate::error::{Error, ErrorKind, Remedy};
 use crate::session::{ChatSession, LastReview, Reader, unexpected_response};
+use crate::store::KeyringData;
 use outvote_chat_core::devices::{
     Chain, DeviceChainError, DeviceEntry, DeviceList, DeviceRecord, DeviceRefusal, MAX_CODES, MAX_DEVICES,
     OwnDevices,
@@ -12,6 +13,7 @@ use outvote_client_dir::files;
 use outvote_client_dir::identities::DEVICES;
 use outvote_crypto::KeyPair;
 use outvote_types::{BoundedVec, PublicKey, encode};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -66,7 +68,23 @@ impl DeviceState {
             catch_up(session, reader, &mut devices.chain, devices.report.number).await?;
             devices.save(session);
         }
+        // In a read-only directory, the next call tries again.
+        let _ = session.update_recovery_files(&devices.chain);
+        let _ = devices.wipe_if_revoked(session);
         Ok(devices)
+    }
+
+    /// Erases the drafts and the private titles of a device that was revoked. Its keys stay,
+    /// because a recovery override can add the device again.
+    fn wipe_if_revoked(&self, session: &ChatSession) -> Result<(), Error> {
+        let me = session.identity()?.keys.public_key();
+        if self.chain.key(&me).is_none_or(|record| record.struck.is_none()) {
+            return Ok(());
+        }
+        if !session.drafts()?.is_empty() {
+            session.save_drafts(&BTreeMap::new())?;
+        }
+        session.require_keyring()?.update(KeyringData::forget_texts)
     }
 
     /// H40: verifies the lists from their start, because a successor may lack the latest ones.
@@ -108,7 +126,7 @@ impl DeviceState {
         if is_inherited {
             session.require_keyring()?.update(|data| data.has_inherited_lists = false)?;
         }
-        Ok(())
+        session.update_recovery_files(&self.chain)
     }
 
     /// Builds the next device list with `next`, signs it with `signer` (or else this device), and

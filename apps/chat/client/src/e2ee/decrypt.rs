@@ -180,8 +180,12 @@ impl Device {
         if context.salts.len() > SALTS_MAX {
             context.salts.clear();
         }
-        let is_valid = |(entry, signer): (&EntryView, Option<_>)| {
-            let is_verified = signer.is_some_and(|signer| !unverified.contains(&signer));
+        let is_valid = |(entry, signer): (&EntryView, Option<(u64, PublicKey, PublicKey)>)| {
+            // G81: a vote has its poll's key, which may be older than the voter's membership.
+            let is_vote = matches!(PollTag::of(&entry.notify, &entry.content), Some(PollTag::Vote { .. }));
+            let is_verified = signer.is_some_and(|signer| {
+                !unverified.contains(&signer) || is_vote && self.lists(&signer.1).ever_had(&signer.2)
+            });
             EncryptedMessage::read(&entry.content).filter(|_| is_verified).is_some_and(|message| {
                 is_first_use(&mut context.salts, (room, &entry.key, &message.salt), entry.index)
             })
@@ -196,14 +200,17 @@ impl Device {
         let number = EncryptedMessage::read(&entry.content)
             .and_then(|message| self.checked(room).number_of(&message.rotation));
         let number = number.unwrap_or(0);
-        if self
-            .keyring
-            .room(room, |data| data.is_newer_title(&message, entry.index) || data.progress.titled < number)
-        {
+        let found = (number, message.number);
+        if self.keyring.room(room, |data| {
+            data.is_newer_title(&message, entry.index)
+                || data.progress.titled < number
+                || data.progress.last_title < found
+        }) {
             self.keyring.cache(|data| {
                 let room = data.room(room);
                 room.update_title(&message, entry.index);
                 room.progress.titled = number.max(room.progress.titled);
+                room.progress.last_title = found.max(room.progress.last_title);
             })?;
         }
         Ok(HIDDEN_CONTENT.into())

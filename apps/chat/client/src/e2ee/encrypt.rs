@@ -7,8 +7,8 @@ use crate::error::Error;
 use crate::session::{ChatSession, DualInstant, Sent, unexpected_response};
 use crate::store::{RoomRecord, is_direct};
 use outvote_chat_core::sealed::{
-    EncryptionStatus, FileKey, KeyHistory, Lie, MAX_SEALED_FILE_BYTES, RoomKey, Roster, TitleEntry,
-    VerificationError, is_random_name,
+    EncryptionStatus, FileKey, KeyHistory, Lie, MAX_SEALED_FILE_BYTES, RoomKey, Roster, TITLE_WITHIN,
+    TitleEntry, VerificationError, is_random_name,
 };
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{
@@ -236,8 +236,46 @@ impl Device {
             let room = data.room(&state.seal.room);
             room.update_title(title, index);
             room.progress.titled = room.progress.titled.max(state.seal.number);
+            room.progress.last_title = room.progress.last_title.max((state.seal.number, title.number));
         })?;
         Ok(sent)
+    }
+
+    /// Repeats the title if the newest key has only an older one. A guest who made that key knew
+    /// only the title in their link, and cannot read the later ones under earlier keys.
+    pub(super) async fn correct_title(
+        &self,
+        session: &ChatSession,
+        status: &EncryptionStatus,
+    ) -> Result<(), Error> {
+        let room = &*status.room;
+        let newer_title = |key: u64| {
+            self.keyring.room(room, |data| {
+                let (rotation, number) = data.progress.last_title;
+                data.title().filter(|title| rotation == key && number < title.number)
+            })
+        };
+        let Some(title) = newer_title(status.number) else { return Ok(()) };
+        let repeat = async {
+            let mut state = self.key_state_for_writing(session, room).await?.ok_or_else(stale_response)?;
+            let start = state.checked.key(state.seal.number).map_or(0, |key| key.index);
+            // Devices search only the entries after a rotation, and others may arrive meanwhile.
+            if self.reader.summary(room).await?.next_index > start + u64::from(TITLE_WITHIN / 2) {
+                state.key = None;
+            }
+            let state = self.make_usable(session, state).await?;
+            if newer_title(state.seal.number).is_some() {
+                self.post_title(session, &state, (&title, false)).await?;
+            }
+            Ok::<(), Error>(())
+        };
+        match repeat.await {
+            // A muted member leaves this to the others.
+            Err(error) if error.is_rejection() => {
+                self.keyring.update(|data| data.room(room).progress.last_title.1 = title.number)
+            }
+            done => done,
+        }
     }
 
     /// Creates a room, turns on encryption and posts the title. Each step is idempotent.

@@ -4,6 +4,7 @@ use super::device::Device;
 use super::rotations::stale_response;
 use crate::error::Error;
 use crate::session::{ChatSession, unexpected_response};
+use crate::store::Hex;
 use outvote_chat_core::sealed::{
     DecryptionKey, EncryptionStatus, KeyHistory, KeyRequest, MAX_SHARED_KEYS, RoomKey, RosterEntry, share,
 };
@@ -167,7 +168,21 @@ impl Device {
             }
         }
         // The new device has none of the notebook's notes either, so send them all again.
-        self.keyring.update(|data| data.synced_notes.clear())
+        self.keyring.update(|data| {
+            data.synced_notes.clear();
+            if data.unshared_code.read() == Some(device) {
+                data.unshared_code = Hex::default();
+            }
+        })
+    }
+
+    /// Gives the room keys to a recovery code whose creation was interrupted, once it is listed.
+    pub(super) async fn share_with_new_code(&self, session: &ChatSession) -> Result<(), Error> {
+        let Some(code) = self.keyring.read(|data| data.unshared_code.read::<PublicKey>()) else {
+            return Ok(());
+        };
+        let is_listed = self.lists(&self.person().await?).listed().any(|(key, _)| *key == code);
+        if is_listed { Box::pin(self.share_all(session, code)).await } else { Ok(()) }
     }
 
     /// Fetches and stores all room keys that were wrapped for, or shared with, one of the user's

@@ -83,6 +83,11 @@ async fn maintain_keys(session: &ChatSession, is_long_running: bool) -> Result<(
         // Ignore errors, so that one room's failure does not block the others.
         let _ = device.request_missing(session, status).await;
         let _ = device.answer_requests(session, status, is_long_running).await;
+        let _ = Box::pin(device.correct_title(session, status)).await;
+    }
+    let _ = device.share_with_new_code(session).await;
+    for deletion in device.keyring.read(|data| data.deletions.clone()) {
+        let _ = Box::pin(device.finish_deletion(session, &deletion)).await;
     }
     let _ = device.write_pins(session, &statuses).await;
     if is_long_running { Ok(()) } else { device.exchange_notes(session).await }

@@ -11,6 +11,7 @@
 // tells a new device what the others have verified.
 mod admission;
 mod decrypt;
+mod deletions;
 mod device;
 mod device_lists;
 mod encrypt;

@@ -3,13 +3,12 @@
 use super::device::Device;
 use crate::error::Error;
 use crate::notice::Notice;
-use crate::session::unexpected_response;
 use crate::store::{
-    KeyringData, RoomRecord, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_plain_title, tagged,
+    KeyringData, RoomRecord, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, tagged,
 };
 use outvote_chat_core::sealed::{KeyHistory, is_random_name};
 use outvote_chat_core::terminal::escape_name;
-use outvote_chat_core::{Access, ChatAnswer, ChatQuestion, composed};
+use outvote_chat_core::{Access, LOBBY, composed};
 use outvote_types::PublicKey;
 use std::collections::BTreeSet;
 
@@ -97,37 +96,12 @@ impl Device {
         }
     }
 
-    /// Returns the room's real name, or `None` if an unresolved name matches no room. An unresolved
-    /// name may be the title of an encrypted room, so this must come before any query or operation
-    /// that contains the name, and before the decision whether to encrypt.
-    pub(crate) async fn confirm_room(
-        &self,
-        room: &str,
-        is_unresolved: bool,
-    ) -> Result<Option<String>, Error> {
-        if is_unresolved { self.find_room(room).await } else { Ok(Some(room.into())) }
-    }
-
-    /// Like [`Device::find_room`], but never sends the name to the replicas, because it may become
-    /// the title of an encrypted room. It finds only public rooms and the user's own.
-    pub async fn find_room_privately(&self, typed: &str) -> Result<Option<String>, Error> {
+    /// Resolves a typed room name. It finds only public rooms and the user's own, and never sends
+    /// the name to the replicas, because it may be a mistyped or a future title.
+    pub async fn find_room(&self, typed: &str) -> Result<Option<String>, Error> {
         if let Some(room) = self.keyring.known_room(typed) {
             return Ok(Some(room));
         }
-        let unencrypted = typed.strip_suffix(UNENCRYPTED_SUFFIX);
-        if unencrypted.is_none()
-            && let Some(room) = self.find_encrypted_room(typed).await?
-        {
-            return Ok(Some(room));
-        }
-        let listed = self.reader.visible_rooms().await?;
-        let mut names = [typed].into_iter().chain(unencrypted).flat_map(|name| [name.into(), composed(name)]);
-        Ok(names.find(|name| listed.iter().any(|view| view.room == *name)))
-    }
-
-    /// Resolves a typed room name by querying the replicas, for names that `Keyring::known_room`
-    /// cannot resolve.
-    pub async fn find_room(&self, typed: &str) -> Result<Option<String>, Error> {
         let unencrypted = typed.strip_suffix(UNENCRYPTED_SUFFIX);
         if unencrypted.is_none()
             && let Some(room) = self.find_encrypted_room(typed).await?
@@ -143,20 +117,33 @@ impl Device {
                 typed = escape_name(typed)
             )));
         }
-        for room in [typed].into_iter().chain(unencrypted) {
-            match self.reader.query(&ChatQuestion::Room { room: room.into() }).await {
-                Ok((ChatAnswer::Room { room: view }, _)) if view.room == room => {
-                    if view.access == Access::Public {
-                        self.keyring.record_public(room);
-                    }
-                    return Ok(Some(view.room));
-                }
-                Ok((ChatAnswer::Room { .. }, _)) => {}
-                Ok(_) => return Err(unexpected_response()),
-                Err(error) if error.is_rejection() => {}
-                Err(error) => return Err(error),
+        let names: Vec<&str> = [typed].into_iter().chain(unencrypted).collect();
+        self.listed_room(&names).await
+    }
+
+    /// Like [`Device::find_room`], but fails if no room matches.
+    pub(crate) async fn require_room(&self, typed: &str) -> Result<String, Error> {
+        self.find_room(typed).await?.ok_or_else(|| {
+            let reason = format!(
+                "the room {typed:?} does not exist or is private: ask a member for an invitation, or see the list \
+                 of rooms"
+            );
+            Error::rejected("no-such-room", &reason)
+        })
+    }
+
+    /// Returns the first of these names that the list of rooms has, as the replicas spell it.
+    pub(crate) async fn listed_room(&self, names: &[&str]) -> Result<Option<String>, Error> {
+        let listed = self.reader.visible_rooms().await?;
+        let mut spellings = names.iter().flat_map(|name| [(*name).to_owned(), composed(name)]);
+        if let Some(view) = spellings.find_map(|name| listed.iter().find(|view| view.room == name)) {
+            if view.access == Access::Public {
+                self.keyring.record_public(&view.room);
             }
+            return Ok(Some(view.room.clone()));
         }
-        Ok(None)
+        // These names are no secret, and the replicas can say why such a room is not listed.
+        let is_id = |name: &&&str| **name == LOBBY || is_random_name(name) || is_direct(name);
+        Ok(names.iter().find(is_id).map(|name| (*name).to_owned()))
     }
 }

@@ -103,7 +103,7 @@ impl Device {
         }
         for status in &statuses {
             let is_unchanged = self.keyring.room(&status.room, |data| {
-                let is_titled = data.title().is_some() || !is_random_name(&status.room);
+                let is_titled = data.has_numbered_title() || !is_random_name(&status.room);
                 (data.progress.rotations, data.progress.shares) == (status.number, status.shares)
                     && is_titled
                     && !data.lacks_names()
@@ -152,7 +152,7 @@ impl Device {
     pub(crate) async fn catch_up(&self, status: &EncryptionStatus) -> Result<KeyHistory, Error> {
         let room = &*status.room;
         let snapshot =
-            |data: &RoomRecord| (data.progress.rotations, data.key_count(), data.title().is_some());
+            |data: &RoomRecord| (data.progress.rotations, data.key_count(), data.has_numbered_title());
         let before = self.keyring.room(room, snapshot);
         let is_unchanged = self.keyring.room(room, |data| {
             (data.progress.rotations, data.progress.shares, data.progress.first_key)

@@ -4,9 +4,10 @@
 //! could make clients disagree, or make a vote valid after the deadline by linking its device.
 
 use super::device::Device;
+use crate::error::Error;
 use outvote_chat_core::EntryView;
 use outvote_chat_core::sealed::{EncryptedMessage, MessageSecret};
-use outvote_types::{Digest, PublicKey};
+use outvote_types::PublicKey;
 use std::collections::BTreeSet;
 
 /// The voters whose votes this device could not check completely.
@@ -22,12 +23,24 @@ impl Device {
     /// Gives each encrypted vote its plain content, or none if it does not count. `votes` are the
     /// `stored` votes after the usual decryption, which has fetched keys and device lists.
     pub(crate) fn open_votes(&self, room: &str, stored: &[EntryView], votes: &mut [EntryView]) -> Doubts {
-        let checked = self.checked(room);
-        let chains = self.chains();
-        let is_verified = |rotation: &Digest, user: &PublicKey, device: &PublicKey| {
-            checked.number_of(rotation).is_some_and(|number| checked.vouches(number, user, device, &chains))
-        };
+        let is_verified = |user: &PublicKey, device: &PublicKey| self.lists(user).ever_had(device);
         open_votes(stored, votes, |message| self.secret(room, message), is_verified)
+    }
+
+    /// Encrypts a vote with its poll's key, so that everybody who can read the poll can count it.
+    pub(crate) async fn encrypt_vote(&self, room: &str, poll: u64, content: &[u8]) -> Result<Vec<u8>, Error> {
+        let (stored, ..) = self.reader.stored_entries(room, (None, Some(poll.wrapping_sub(1))), 1).await?;
+        let poll = stored.first().filter(|entry| entry.index == poll);
+        let sealed = poll.and_then(|entry| EncryptedMessage::read(&entry.content)).and_then(|poll| {
+            let key = self.keyring.room(room, |data| data.key(&poll.rotation))?;
+            key.seal(&poll.rotation, &self.keys, content)
+        });
+        sealed.ok_or_else(|| {
+            Error::refused(
+                "the vote was not sent, because the poll was deleted or is older than the room's encryption. Open a \
+                 new poll",
+            )
+        })
     }
 }
 
@@ -35,7 +48,7 @@ fn open_votes(
     stored: &[EntryView],
     votes: &mut [EntryView],
     secret_of: impl Fn(&EncryptedMessage<'_>) -> Option<MessageSecret>,
-    is_verified: impl Fn(&Digest, &PublicKey, &PublicKey) -> bool,
+    is_verified: impl Fn(&PublicKey, &PublicKey) -> bool,
 ) -> Doubts {
     let mut salts = BTreeSet::new();
     let mut doubts = Doubts::default();
@@ -50,7 +63,7 @@ fn open_votes(
             continue;
         };
         let Some(opened) = message.open(&secret) else { continue };
-        if !is_verified(&message.rotation, &stored.key, &opened.device) {
+        if !is_verified(&stored.key, &opened.device) {
             doubts.unverified.insert(stored.key);
         }
         vote.content = opened.content;
@@ -65,6 +78,7 @@ mod tests {
     use outvote_chat_core::Vote;
     use outvote_chat_core::sealed::RoomKey;
     use outvote_crypto::KeyPair;
+    use outvote_types::Digest;
 
     // G81
     #[test]
@@ -98,7 +112,7 @@ mod tests {
             &stored,
             &mut votes,
             |message| (message.rotation != missing).then(|| key.secret_of(message)),
-            |_, user, device| user == device,
+            |user, device| user == device,
         );
         let choices = votes.map(|vote| Vote::read(&vote.notify, &vote.content).and_then(|vote| vote.choice));
         assert_eq!(choices, [Some(0), Some(1), None, None, Some(4)]);

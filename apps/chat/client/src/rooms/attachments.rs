@@ -17,7 +17,7 @@ impl ChatSession {
             return Ok(keyring.is_encrypted(room));
         }
         let device = Device::for_session(self).await?;
-        if self.confirm_room(room).await?.is_some_and(|found| found != room) {
+        if self.confirm_room(room).await? != room {
             return Err(Error::new(
                 ErrorKind::Unavailable,
                 "the file was not sent, because the replicas did not respond in time when the room was \

@@ -21,7 +21,7 @@ pub(crate) async fn mentioned_in(session: &ChatSession, room: &str, text: &str) 
     }
     let Ok(reader) = session.reader().await else { return Vec::new() };
     let Some(device) = Device::of(&reader) else { return Vec::new() };
-    let Ok(Some(room)) = session.confirm_room(room).await else { return Vec::new() };
+    let Ok(room) = session.confirm_room(room).await else { return Vec::new() };
     // If the member list is unavailable, exact names still match in an unencrypted room.
     let (members, _) = reader.members(&room).await.unwrap_or_default();
     // A lookup shows the words after the `@` to the replicas, so an error here forbids it too.

@@ -6,6 +6,7 @@
 
 mod attachments;
 mod compose;
+mod delete;
 mod download;
 mod join;
 mod list;

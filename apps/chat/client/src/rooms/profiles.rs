@@ -3,11 +3,9 @@
 use crate::error::{Error, ErrorKind};
 use crate::picture::strip_metadata;
 use crate::session::{ChatSession, Reader, check_name, unexpected_response};
-use outvote_chat_core::terminal::escape_name;
-use outvote_chat_core::view::skeleton;
 use outvote_chat_core::{
-    ChatAnswer, ChatOperation, ChatQuestion, MAX_PAGE, MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS,
-    composed, is_display_name,
+    ChatAnswer, ChatOperation, ChatQuestion, MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS, composed,
+    is_display_name,
 };
 use outvote_types::{Blob, Digest, PublicKey};
 
@@ -90,36 +88,6 @@ impl Reader {
         }
         Ok(Some(bytes).filter(|bytes| has_allowed_size(bytes)))
     }
-
-    /// G85: refuses a display name that looks like another user's unique name or display name.
-    async fn check_imitation(&self, me: &PublicKey, display_name: &str) -> Result<(), Error> {
-        let wanted = skeleton(display_name);
-        let check = |key: &PublicKey, name: &str, owner: &str| {
-            if key == me || skeleton(name) != wanted {
-                return Ok(());
-            }
-            let reason = format!(
-                "the display name looks like a name of @{}: choose another one, or add an initial",
-                escape_name(owner)
-            );
-            Err(Error::rejected("name-taken", &reason))
-        };
-        for view in self.profiles().await?.by_user.values() {
-            check(&view.key, &view.display_name, &view.name)?;
-        }
-        let mut after = None;
-        loop {
-            let query = ChatQuestion::Directory { starts_with: String::new(), after, limit: MAX_PAGE };
-            let ChatAnswer::Directory { people, next } = self.query(&query).await?.0 else {
-                return Err(unexpected_response());
-            };
-            people.iter().try_for_each(|user| check(&user.key, &user.name, &user.name))?;
-            if next.is_none() {
-                return Ok(());
-            }
-            after = next;
-        }
-    }
 }
 
 impl ChatSession {
@@ -129,12 +97,7 @@ impl ChatSession {
         let display_name = change.display_name.as_deref().map(checked_display_name).transpose()?;
         let picture = change.picture.as_deref().map(prepared_picture).transpose()?;
         let picture = picture.map(|bytes| Blob::new(bytes).ok_or_else(picture_too_large)).transpose()?;
-        let me = self.person().await?;
-        let reader = self.reader().await?;
         self.require_newest_rules().await?;
-        if let Some(name) = display_name.as_deref().filter(|name| !name.is_empty()) {
-            reader.check_imitation(&me, name).await?;
-        }
         let operation =
             ChatOperation::SetProfile { display_name, picture, shares_reading: change.shares_read_marks };
         self.with_deadline(self.submit(None, &operation)).await.map(drop)

@@ -32,6 +32,8 @@ pub struct RoomMarks {
 struct Position {
     user: PersonName,
     next: u64,
+    /// When the user joined an encrypted room without its history, or 0.
+    hidden_until_us: u64,
     /// The withdrawal indices of messages that were read before their confirmation, and the indices
     /// that those messages have got since.
     read_early: BTreeSet<u64>,
@@ -41,8 +43,11 @@ struct Position {
 impl RoomMarks {
     /// U34: returns the users other than its author who have read a message, ordered by name.
     /// `index` is the withdrawal index if the message is not confirmed.
-    pub fn readers(&self, index: u64, author: &PublicKey) -> Vec<PersonName> {
-        self.users(|one| one.user.key != *author && (index < one.next || one.read_early.contains(&index)))
+    pub fn readers(&self, index: u64, author: &PublicKey, time_us: u64) -> Vec<PersonName> {
+        self.users(|one| {
+            let has_passed = index < one.next && time_us > one.hidden_until_us;
+            one.user.key != *author && (has_passed || one.read_early.contains(&index))
+        })
     }
 
     /// Returns the users who are typing now, ordered by name.
@@ -74,12 +79,17 @@ impl ChatSession {
         let members: BTreeMap<_, _> = members.into_iter().map(|member| (member.key, member)).collect();
         marks.retain(|mark| members.contains_key(&mark.user));
         device.retain_current_devices(&mut marks).await?;
+        let may_hide = !marks.is_empty() && device.keyring.is_encrypted(&summary.room);
+        let roster = if may_hide { device.verified_members(&summary.room).await? } else { Vec::new() };
+        let lacks_history =
+            |user: PublicKey| roster.iter().any(|entry| entry.person == user && entry.first_key > 1);
         let mut positions = BTreeMap::new();
         for mark in shared_marks(marks, &profiles) {
             let Some(member) = members.get(&mark.user) else { continue };
             let position = positions.entry(&member.name).or_insert_with(|| Position {
                 user: PersonName { key: mark.user, name: member.name.clone() },
                 next: 0,
+                hidden_until_us: if lacks_history(mark.user) { member.since_us } else { 0 },
                 read_early: BTreeSet::new(),
                 typing_until: None,
             });

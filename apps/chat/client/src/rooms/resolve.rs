@@ -2,7 +2,7 @@
 
 use crate::e2ee::Device;
 use crate::error::{Error, ErrorKind};
-use crate::session::{ChatSession, check_name, no_identity, unexpected_response};
+use crate::session::{ChatSession, check_name, unexpected_response};
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::view::split_tag;
 use outvote_chat_core::{ChatAnswer, ChatQuestion, composed, direct_name};
@@ -11,12 +11,13 @@ use std::sync::PoisonError;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// The timeout for resolving a room name. After it, the name is used as typed, and is resolved
-/// again when something is sent.
+/// The timeout for resolving the name of a room to write in. After it, the name is queued as typed,
+/// and is resolved again before anything is sent.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(6);
 
 impl ChatSession {
-    /// Resolves a typed room name. `@NAME` selects the direct message room with that user.
+    /// Resolves a typed room name. `@NAME` selects the direct message room with that user. A name
+    /// that matches no room fails with `no-such-room`, and is never sent to the replicas.
     pub async fn resolve_room(&self, typed: &str) -> Result<String, Error> {
         match self.direct(typed).await? {
             Some((_, room)) => Ok(room),
@@ -48,58 +49,73 @@ impl ChatSession {
         }
     }
 
-    /// Returns the room with exactly this name if it exists, and otherwise the Unicode-normalised
-    /// name.
+    /// Like [`Self::resolve_room`], but `@NAME` is an ordinary room's name.
     pub async fn resolve_room_name(&self, typed: &str) -> Result<String, Error> {
         check_name(typed)?;
-        if let Some(keyring) = self.keyring()? {
-            if let Some(room) = keyring.known_room(typed) {
-                return Ok(room);
-            }
-            let finding =
-                async { Device::of(&self.reader().await?).ok_or_else(no_identity)?.find_room(typed).await };
-            match timeout(RESOLVE_TIMEOUT, finding).await {
-                Ok(Ok(Some(room))) => return Ok(room),
-                Ok(Err(error)) if error.is_usage_error() => return Err(error),
-                Ok(Ok(None)) => {}
-                Ok(Err(_)) | Err(_) => {
-                    let name = composed(typed);
-                    self.unresolved_rooms.lock().unwrap_or_else(PoisonError::into_inner).insert(name.clone());
-                    return Ok(name);
-                }
-            }
+        if let Some(room) = self.keyring()?.and_then(|keyring| keyring.known_room(typed)) {
+            return Ok(room);
+        }
+        let reader = self.reader().await?;
+        if let Some(device) = Device::of(&reader) {
+            return device.require_room(typed).await;
+        }
+        // Without a user, there are no private titles.
+        let name = composed(typed);
+        let is_exact =
+            name == typed || reader.query(&ChatQuestion::Room { room: typed.into() }).await.is_ok();
+        Ok(if is_exact { typed.into() } else { name })
+    }
+
+    /// Like [`Self::resolve_room`], for an operation that can wait in the send queue. If the
+    /// replicas do not respond, this returns the typed name. Pass that only to the queue or to
+    /// [`Self::confirm_room`], because it may be an encrypted room's title.
+    pub async fn resolve_room_for_queue(&self, typed: &str) -> Result<String, Error> {
+        if let Some((_, room)) = self.direct(typed).await? {
+            return Ok(room);
+        }
+        match timeout(RESOLVE_TIMEOUT, self.resolve_room_name(typed)).await {
+            Ok(Err(error)) if !error.is_usage_error() && !error.has_code("no-such-room") => {}
+            Ok(resolved) => return resolved,
+            Err(_) => {}
         }
         let name = composed(typed);
-        if name == typed {
-            return Ok(name);
-        }
-        let found = self.reader().await?.query(&ChatQuestion::Room { room: typed.into() }).await;
-        Ok(if found.is_ok() { typed.into() } else { name })
+        self.unresolved_rooms.lock().unwrap_or_else(PoisonError::into_inner).insert(name.clone());
+        Ok(name)
     }
 
-    /// Returns the real name of a room that [`Self::resolve_room`] returned. If the replicas did
-    /// not respond to that call, this repeats the lookup, and returns `None` if no room matches.
-    /// Call it before a query that contains the name, which may be an encrypted room's title.
-    pub async fn confirm_room(&self, room: &str) -> Result<Option<String>, Error> {
-        match Device::of(&self.reader().await?) {
-            Some(device) => device.confirm_room(room, self.is_unresolved(room)).await,
-            None => Ok(Some(room.into())),
-        }
+    /// Returns the real name of a room that [`Self::resolve_room_for_queue`] returned. If the
+    /// replicas did not respond to that call, this repeats the lookup.
+    pub async fn confirm_room(&self, room: &str) -> Result<String, Error> {
+        if self.is_unresolved(room) { self.resolve_room_name(room).await } else { Ok(room.into()) }
     }
 
-    /// Like `resolve_room`, but creates the direct message room if it does not exist yet.
+    /// Like [`Self::resolve_room_for_queue`], but creates the direct message room if it does not
+    /// exist yet.
     pub async fn resolve_room_for_sending(&self, typed: &str) -> Result<String, Error> {
-        let Some((person, room)) = self.direct(typed).await? else {
-            return self.resolve_room_name(typed).await;
-        };
+        match self.direct(typed).await? {
+            Some((person, _)) => self.direct_room_for_sending(person).await,
+            None => self.resolve_room_for_queue(typed).await,
+        }
+    }
+
+    /// Returns the direct message room with `person`, and creates it if it does not exist yet.
+    pub async fn direct_room_for_sending(&self, person: PublicKey) -> Result<String, Error> {
+        let room = direct_name(&self.person().await?, &person);
         let Err(error) = self.reader().await?.query(&ChatQuestion::Room { room: room.clone() }).await else {
             return Ok(room);
         };
         if error.is_rejection() {
-            // Otherwise only the new room would be queued, and not the message for it.
             self.require_newest_rules().await?;
         }
-        self.open_direct(person).await
+        // Only the new room would be queued, and not the message for it.
+        self.open_direct(person).await.map_err(|error| match error.kind() {
+            ErrorKind::Pending => Error::new(
+                ErrorKind::Unavailable,
+                "the message was not sent or saved, because the replicas have not confirmed the new conversation \
+                 yet. Send it again later",
+            ),
+            _ => error,
+        })
     }
 
     /// Returns the key of the person who is about to get access to something private. It works like

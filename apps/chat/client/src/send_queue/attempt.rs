@@ -6,7 +6,7 @@ use crate::session::{ChatSession, Sent, unexpected_response};
 use crate::store::{Attempt, QueueDir, QueuedOperation, is_direct};
 use outvote_chat_core::sealed::FROM_NOW_ON;
 use outvote_chat_core::{
-    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, MAX_NOTIFIED, MAX_PAGE, Opens,
+    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, MAX_NOTIFIED, MAX_PAGE, Opens, Vote,
 };
 use outvote_types::{Blob, BoundedVec, Digest, PublicKey};
 
@@ -126,26 +126,12 @@ impl Device {
         is_unresolved: bool,
     ) -> Result<(), Error> {
         let Some(room) = room_mut(operation) else { return Ok(()) };
-        if let Some(found) = self.confirm_room(room, is_unresolved).await? {
-            *room = found;
-            if is_unresolved {
-                // The replicas have just confirmed that this room exists.
-                return Ok(());
-            }
+        let is_known = self.keyring.read(|data| data.public.contains(room) || data.rooms.contains_key(room));
+        // A name that is not listed may be a title that the caller has not resolved.
+        if is_unresolved || !is_known && !is_direct(room) && self.listed_room(&[room]).await?.is_none() {
+            *room = self.require_room(room).await?;
         }
-        if self.keyring.read(|data| data.public.contains(room) || data.rooms.contains_key(room))
-            || is_direct(room)
-        {
-            return Ok(());
-        }
-        match self.reader.query(&ChatQuestion::Room { room: room.clone() }).await {
-            Err(error) if error.has_code("no-such-room") => {
-                *room = self.find_encrypted_room(room).await?.ok_or(error)?;
-                Ok(())
-            }
-            Err(error) if !error.is_rejection() => Err(error),
-            _ => Ok(()),
-        }
+        Ok(())
     }
 
     /// K8: encrypts a message for the room's current members and sends it, unless an earlier
@@ -178,10 +164,15 @@ impl Device {
                 .await
                 .inspect_err(|error| record_if_rejected(error, &Digest::of(content)));
         };
-        let state = self.make_usable(session, state).await?;
-        let sealed = self.encrypt(&state, content)?;
+        let (sealed, sequence) = match Vote::read(&notify, content) {
+            Some(vote) => (self.encrypt_vote(room, vote.poll, content).await?, state.sequence),
+            None => {
+                let state = self.make_usable(session, state).await?;
+                (self.encrypt(&state, content)?, state.sequence)
+            }
+        };
         let digest = Digest::of(&sealed);
-        queued.record_attempt(Attempt { after: number(state.sequence), content: digest })?;
+        queued.record_attempt(Attempt { after: number(sequence), content: digest })?;
         let content = Blob::new(sealed).ok_or_else(unexpected_response)?;
         let operation = ChatOperation::PostContent { room: room.into(), notify, content };
         session.submit(None, &operation).await.inspect_err(|error| record_if_rejected(error, &digest))

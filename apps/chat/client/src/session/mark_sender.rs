@@ -11,10 +11,12 @@ use std::convert::Infallible;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::Notify;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// The shortest time between two marks for one room.
 const MARK_INTERVAL: Duration = Duration::from_secs(1);
+/// U30: the shortest time between two marks that must not wait, which is half the replicas' rate.
+const URGENT_INTERVAL: Duration = Duration::from_millis(200);
 /// The pause after no replica has responded.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 /// U30: how far a mark's time can be ahead of a replica's clock.
@@ -25,7 +27,8 @@ const AHEAD_US_MAX: u64 = 24 * 60 * 60 * 1_000_000;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Reading {
-    /// The index of the first unread entry. A mark never moves the position back.
+    /// The index of the first unread entry, or 0 if the user has only typed. A mark never moves the
+    /// position back.
     pub next: u64,
     /// The withdrawal index of the last unconfirmed message that the user has seen.
     pub waiting: Option<u64>,
@@ -66,7 +69,11 @@ impl ChatSession {
     pub fn queue_mark(&self, room: &str, reading: Reading) {
         let mut unsent = self.marks.unsent();
         let queued = unsent.entry(room.into()).or_default();
-        *queued = Reading { next: queued.next.max(reading.next), ..reading };
+        *queued = Reading {
+            next: queued.next.max(reading.next),
+            waiting: reading.waiting.or(queued.waiting),
+            ..reading
+        };
         self.marks.has_unsent.notify_one();
     }
 
@@ -84,6 +91,15 @@ impl ChatSession {
             };
             sleep(pause).await;
         }
+    }
+
+    /// Sends the queued marks before it returns, so that none is lost if the program then exits.
+    pub(crate) async fn flush_marks(&self) -> Result<(), Error> {
+        let last = self.marks.sent.lock().await.values().map(|(_, at)| *at).max();
+        if let Some(last) = last {
+            sleep_until(last + URGENT_INTERVAL).await;
+        }
+        self.send_marks(true).await
     }
 
     /// Saves the queued read positions on this device, and sends their marks. A room's mark stays
@@ -108,8 +124,13 @@ impl ChatSession {
                 Some((mark, _)) => mark.clone().filter(has_plausible_time),
                 None => reader.latest_own_mark(&room).await?,
             };
-            let next = positions.get(&room).copied().unwrap_or(0);
-            let waiting = match (reading.waiting, &previous) {
+            // U29: typing must not reveal a position that was reached without sharing.
+            let keeps_position = is_shared && reading.next == 0 && reading.waiting.is_none();
+            let known = previous.as_ref().filter(|mark| mark.is_shared || !keeps_position);
+            let next =
+                if keeps_position { known.map(|mark| mark.next) } else { positions.get(&room).copied() };
+            let next = next.unwrap_or(0);
+            let waiting = match (reading.waiting, known) {
                 (None, Some(previous)) => self.waiting_beyond(&reader, previous, next).await,
                 (waiting, _) => waiting,
             };

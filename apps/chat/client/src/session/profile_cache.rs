@@ -13,6 +13,9 @@ use std::collections::BTreeMap;
 pub(crate) struct Profiles {
     revision: u64,
     pub(crate) by_user: BTreeMap<PublicKey, ProfileView>,
+    /// The users whose names already looked alike when the rules began to refuse such names. That
+    /// list never changes.
+    twins: Option<Vec<PublicKey>>,
 }
 
 impl Profiles {
@@ -53,10 +56,24 @@ impl Reader {
         }
     }
 
+    /// Makes `people` tag every user who has a twin, even where that twin does not appear. After a
+    /// failure, it tags only the look-alikes that it knows.
+    #[doc(hidden)]
+    pub async fn note_twins(&self, people: &mut People) {
+        let mut known = self.profile_cache.lock().await;
+        if known.twins.is_none()
+            && let Ok(ChatAnswer::Twins { people }) = self.query_signed(&ChatQuestion::Twins {}).await
+        {
+            known.twins = Some(people);
+        }
+        people.note_twins(known.twins.clone().unwrap_or_default());
+    }
+
     /// Adds everybody's current display name to `people`. G85: after a failure, `people` stays as
     /// it is, because the unique names are enough.
     #[doc(hidden)]
     pub async fn note_profiles(&self, people: &mut People) {
+        self.note_twins(people).await;
         for profile in self.profiles().await.unwrap_or_default().by_user.values() {
             people.note(profile.key, &profile.name);
             people.note_display_name(profile.key, &profile.display_name);

@@ -28,6 +28,8 @@ impl KeyringData {
             pins: self.pins,
             redeemed: self.redeemed,
             removals: self.removals,
+            unshared_code: self.unshared_code,
+            was_asked_for_code: self.was_asked_for_code,
             ..Self::default()
         }
     }

@@ -63,6 +63,23 @@ pub(crate) struct KeyringData {
     pub(crate) redeemed: BTreeSet<String>,
     #[serde(skip_serializing_if = "Removals::is_empty")]
     pub(crate) removals: Removals,
+    /// The key of a recovery code that this device has created, until it has got the room keys.
+    pub(crate) unshared_code: Hex,
+    /// True once the user has been asked whether to create a recovery code.
+    pub(crate) was_asked_for_code: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) deletions: Vec<Deletion>,
+}
+
+/// A message that the user has deleted, and whose file and edits may still exist.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Deletion {
+    pub(crate) room: String,
+    pub(crate) index: u64,
+    /// The digest of the message's file, if the replicas keep that file in their state.
+    pub(crate) file: Hex,
+    /// When the user asked for the deletion, in microseconds since the Unix epoch.
+    pub(crate) time_us: u64,
 }
 
 /// The secret half of one of this device's encryption keys.
@@ -127,6 +144,9 @@ pub(crate) struct Progress {
     pub(crate) answered: (u64, usize),
     /// The number of the newest rotation after which a title entry was found.
     pub(crate) titled: u64,
+    /// The number of the newest rotation that has a title entry, and the highest number of a title
+    /// under that rotation's key.
+    pub(crate) last_title: (u64, u32),
     /// The time and the key range of this device's last key request. Cleared when some keys arrive.
     #[serde(rename = "asked")]
     pub(crate) last_key_request: Option<(u64, u64, u64)>,
@@ -163,6 +183,18 @@ impl OwnSecret {
 impl KeyringData {
     pub(crate) fn room(&mut self, room: &str) -> &mut RoomRecord {
         self.rooms.entry(room.into()).or_default()
+    }
+
+    /// Erases the titles and the labels of links, and the notes, which repeat the drafts.
+    pub(crate) fn forget_texts(&mut self) {
+        self.labels.clear();
+        self.synced_notes.clear();
+        for room in self.rooms.values_mut() {
+            room.name = None;
+            room.title = Hex::default();
+            // A device that is added again looks for the title.
+            room.progress.titled = 0;
+        }
     }
 }
 
@@ -210,6 +242,11 @@ impl RoomRecord {
 
     pub(crate) fn title(&self) -> Option<TitleEntry> {
         self.title.read::<(TitleEntry, u64)>().map(|(message, _)| message)
+    }
+
+    /// Returns true if the title comes from a title entry, and not only from an invitation link.
+    pub(crate) fn has_numbered_title(&self) -> bool {
+        self.title().is_some_and(|title| title.number > 0)
     }
 
     /// Returns true if a title entry at this index supersedes the known title.

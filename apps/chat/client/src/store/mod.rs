@@ -24,7 +24,7 @@ pub(crate) use imported_blobs::ImportedBlobs;
 pub(crate) use imported_messages::ImportedMessages;
 pub(crate) use json_file::write_json;
 pub use keyring::Keyring;
-pub(crate) use keyring::{Hex, KeyringData, OwnSecret, RoomRecord};
+pub(crate) use keyring::{Deletion, Hex, KeyringData, OwnSecret, RoomRecord};
 pub(crate) use preferences::load_by_room;
 pub use preferences::{NotifyLevel, NotifyLevels};
 pub(crate) use queue::{Attempt, QueueDir, QueuedOperation};

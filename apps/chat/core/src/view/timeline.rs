@@ -19,6 +19,8 @@ pub const MAX_SYMBOL_BYTES: usize = 64;
 /// U17: a text that is confirmed more than this after another cannot be named by it. Otherwise an
 /// author could move an old question away from its answer.
 const NAME_DELAY_US: u64 = 10 * 60 * 1_000_000;
+/// U5: a text that is confirmed more than this after its writing shows both times.
+const DELAYED_US: u64 = 2 * 60 * 1_000_000;
 /// How many entries are retained per retained item, on average: the item itself plus its edits and
 /// reactions.
 const RELATED_ENTRIES_MAX: usize = 10;
@@ -63,6 +65,10 @@ pub struct MessageItem {
     pub time_us: u64,
     /// For an imported message, the time at which it was originally sent.
     pub said_us: Option<u64>,
+    /// U5: the time of writing, if the message was confirmed over two minutes later. This is the
+    /// author's unverified claim.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub written_us: Option<u64>,
     /// For an imported message, the original sender's nickname. This is the author's unverified
     /// claim.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -301,6 +307,7 @@ impl Timeline {
             key: entry.key,
             time_us: entry.time_us,
             said_us: None,
+            written_us: None,
             nick: None,
             text: String::new(),
             first_text: None,
@@ -329,6 +336,9 @@ impl Timeline {
             Some(Content::Text { text, reply, original_time }) => {
                 message.text.clone_from(text);
                 message.said_us = original_time.map(|time| time.0);
+                let written_us = link.stamp.as_ref().map(|stamp| stamp.written.0);
+                message.written_us =
+                    written_us.filter(|time_us| entry.time_us.saturating_sub(*time_us) > DELAYED_US);
                 let quoted = link.stamp.as_ref().and_then(|stamp| stamp.quoted);
                 message.reply = reply.or_else(|| self.find(quoted?, entry.index));
                 message.reported = Reported::read(&entry.content);

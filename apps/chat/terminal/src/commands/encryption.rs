@@ -77,8 +77,7 @@ impl Encrypt {
         let (answer, _) = context.reader().await?.query(&ChatQuestion::Room { room: room.clone() }).await?;
         if matches!(answer, ChatAnswer::Room { room } if room.access == Access::Public) {
             return Err(CommandError::usage(format!(
-                "{} is public, so it cannot be encrypted. Create an encrypted room with `outvote chat create ROOM \
-                 --invite-only`",
+                "{} is public, so it cannot be encrypted. Create an encrypted room with `outvote chat create ROOM`",
                 escape_name(&room)
             )));
         }

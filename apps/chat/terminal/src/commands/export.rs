@@ -1,12 +1,14 @@
 //! `outvote chat export`: saves a room's messages and files in a directory.
 
-use super::fetch::free_name;
+use super::fetch::{free_name, safe_name};
+use super::history::unconfirmed_items;
 use crate::context::CommandContext;
 use crate::display::{DisplayedMessage, ShownItem, Transcript};
 use crate::error::CommandError;
 use crate::old_receipts::OldReceipts;
 use crate::output::{CommandOutput, counted};
 use clap::Args;
+use outvote_chat::view::file_name;
 use outvote_chat::{Access, ChatAnswer, ChatQuestion, EntryView};
 use outvote_chat_client::ErrorKind;
 use outvote_chat_client::rooms::{Page, Pages};
@@ -53,7 +55,6 @@ impl Export {
         let (answer, _) = reader.query(&ChatQuestion::Room { room: room.clone() }).await?;
         let is_public = matches!(answer, ChatAnswer::Room { room } if room.access == Access::Public);
         let mut pages = Pages::latest(&reader, &room, None, u64::MAX).await?;
-        // `chat import` uses this field to keep private messages out of public rooms.
         let access = if is_public && !context.is_encrypted(&room) { "public" } else { "invite-only" };
         files::create_private_dir(&folder)?;
         if self.receipts {
@@ -99,6 +100,10 @@ impl Export {
             progress.set_position(count);
         }
         progress.finish_and_clear();
+        // These may never be confirmed, so the JSON, which an import reads, leaves them out.
+        for item in unconfirmed_items(context, &room).await {
+            text.append(&format!("{}\n", transcript.format_item(&ShownItem { item, poll: None })))?;
+        }
         json.append(if count == 0 { "]\n}" } else { "\n  ]\n}" })?;
         text.finish()?;
         json.finish()?;
@@ -109,27 +114,25 @@ impl Export {
     }
 }
 
-/// Saves the message's file, if it has one, and records the file's digest in `value`.
+/// Saves the message's file, if it has one, and records the file's digest and path in `value`.
 async fn save_attachment(
     reader: &Reader,
     (room, folder): (&str, &Path),
     (message, entry): (&DisplayedMessage, &EntryView),
     value: &mut Value,
 ) -> Result<(), CommandError> {
-    if message.file.is_none() {
-        return Ok(());
-    }
+    let Some(file) = &message.file else { return Ok(()) };
     // An export has the same format however its files were stored.
     if let Some(fields) = value.as_object_mut() {
         fields.remove("blob");
     }
     files::create_private_dir(&folder.join("files"))?;
-    // The file is named by its own digest, which its message need not contain.
-    let download = folder.join("files/download.incomplete");
-    match reader.save_file(room, entry, &download, Arc::new(|_, _| {})).await {
+    let (stem, ending) = safe_name(&file_name(&file.name, &file.media));
+    let path = format!("files/{}-{stem}{ending}", message.index);
+    match reader.save_file(room, entry, &folder.join(&path), Arc::new(|_, _| {})).await {
         Ok(digest) => {
-            let path = download.with_file_name(digest.to_hex());
-            os::rename(&download, &path).map_err(|error| files::cannot("write", &path, &error))?;
+            value["file"]["path"] = path.into();
+            // The message may contain only the digest of the encrypted file.
             value["file"]["file"] = digest.to_hex().into();
         }
         Err(error) if error.kind() == ErrorKind::Storage => return Err(error.into()),

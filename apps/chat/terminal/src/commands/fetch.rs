@@ -71,6 +71,15 @@ impl Fetch {
 /// Turns an untrusted file name into a safe path in the current directory. The result cannot escape
 /// the directory or be a hidden file or a device, and gets a number if the name is taken.
 pub(super) fn free_name(name: &str) -> PathBuf {
+    let (stem, ending) = safe_name(name);
+    let stem = if os::is_reserved_name(&stem) { format!("_{stem}") } else { stem };
+    let own = PathBuf::from(format!("{stem}{ending}"));
+    let others = (2..NAMES_TRIED).map(|number| PathBuf::from(format!("{stem}-{number}{ending}")));
+    std::iter::once(own.clone()).chain(others).find(|path| !path.exists()).unwrap_or(own)
+}
+
+/// Returns the stem and the ending of an untrusted file name, with only harmless characters.
+pub(super) fn safe_name(name: &str) -> (String, String) {
     let previous = std::iter::once(' ').chain(name.chars());
     let name: String = previous.zip(name.chars()).map(harmless).collect();
     let name = name.trim_start_matches(['.', '-', ' ']).trim_end();
@@ -84,10 +93,7 @@ pub(super) fn free_name(name: &str) -> PathBuf {
     // determines which program opens the file.
     let ending = &ending[..ending.floor_char_boundary(ENDING_BYTES_MAX)];
     let stem = &stem[..stem.floor_char_boundary(STEM_BYTES_MAX)];
-    let stem = if os::is_reserved_name(stem) { format!("_{stem}") } else { stem.into() };
-    let own = PathBuf::from(format!("{stem}{ending}"));
-    let others = (2..NAMES_TRIED).map(|number| PathBuf::from(format!("{stem}-{number}{ending}")));
-    std::iter::once(own.clone()).chain(others).find(|path| !path.exists()).unwrap_or(own)
+    (stem.into(), ending.into())
 }
 
 /// Replaces a character that shells treat specially, or that could disguise a file's name.

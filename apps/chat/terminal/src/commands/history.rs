@@ -101,7 +101,7 @@ impl History {
 }
 
 /// Returns the messages that wait for the quorum. A failure does not spoil the confirmed history.
-async fn unconfirmed_items(context: &CommandContext, room: &str) -> Vec<Item> {
+pub(super) async fn unconfirmed_items(context: &CommandContext, room: &str) -> Vec<Item> {
     match context.unconfirmed_entries(Some(room)).await {
         Ok(mut rooms) => items_of(rooms.remove(room).unwrap_or_default()),
         Err(error) => {

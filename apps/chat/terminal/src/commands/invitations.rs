@@ -2,6 +2,7 @@
 
 use super::roles::duration;
 use crate::context::{CommandContext, replica_keys};
+use crate::devices::{create_code, offer_linking};
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::{Args, value_parser};
@@ -9,8 +10,8 @@ use outvote::KeyPair;
 use outvote_chat::devices::RecoveryCode;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationView, MAX_GUESTS, Opens,
-    ReadMark,
+    ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationView, LOBBY, MAX_GUESTS,
+    Opens, ReadMark,
 };
 use outvote_chat_client::rooms::{check_same_chat, parse_link};
 use outvote_chat_client::session::{Sent, unexpected_response};
@@ -29,10 +30,11 @@ use std::time::Duration;
 /// on that.
 const MEMBERSHIP_TIMEOUT: Duration = Duration::from_secs(6);
 
-/// Creates an invitation link to a room, or invites an existing user to a private room.
+/// Creates an invitation link to a room, or invites an existing user to it.
 ///
 /// Without a name, this prints a link that admits a limited number of people. New users need such a
-/// link to join the chat, usually a link to the lobby.
+/// link to join the chat. A link to the lobby opens all public rooms, and any other link opens only
+/// its own room.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote chat invite lobby\n         outvote chat invite plans ben\n         \
@@ -154,8 +156,11 @@ impl Invite {
         }
         let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
         let left = format_duration(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
-        let text =
-            format!("{link}\nThis link admits {people} to {} and expires in {left}", escape_name(&room));
+        let more = if room == LOBBY { " and all other public rooms," } else { "" };
+        let text = format!(
+            "{link}\nThis link admits {people} to {}{more} and expires in {left}",
+            escape_name(&room)
+        );
         let operation = ChatOperation::CreateTicket { key, opens, until, label: self.label };
         match context.run_operation(&operation, text).await {
             // The request will be sent later, so print the link now: its secret is not stored
@@ -286,7 +291,8 @@ pub(super) async fn redeem(
 ) -> Result<CommandOutput, CommandError> {
     check_same_chat(&context.folder.dir(), &invitation)?;
     let was_member = is_member(context, &invitation).await;
-    let (Sent { mut answer, sequence, .. }, opens) = context.join(&invitation, title).await?;
+    let (Sent { mut answer, sequence, .. }, opens) =
+        context.join(&invitation, title).await.map_err(|error| offer_linking(context, error.into()))?;
     let ChatAnswer::TicketRedeemed { room, name, .. } = &mut answer else {
         return Err(unexpected_response().into());
     };
@@ -318,5 +324,8 @@ pub(super) async fn redeem(
     let mut output = CommandOutput::of(&answer, text)?;
     output.value["sequence"] = context.folder.origin().number_of(sequence).0.into();
     output.value["was_member"] = was_member.into();
+    if create_code(context).await {
+        output.code_for = Some(context.user_name()?);
+    }
     Ok(output)
 }

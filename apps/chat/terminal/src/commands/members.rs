@@ -27,8 +27,8 @@ pub(crate) struct Members {
 
 /// Removes somebody from a room that you own or moderate.
 ///
-/// They need a new invitation to return to a private room. They can rejoin a public room, unless
-/// you use `outvote chat ban`.
+/// They need a new invitation to return to a private room or the lobby. They can rejoin another
+/// public room, unless you use `outvote chat ban`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat remove plans ben")]
 pub(crate) struct Remove {

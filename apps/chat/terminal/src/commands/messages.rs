@@ -1,5 +1,6 @@
 //! Commands for replies, reactions, edits, deletions and direct messages.
 
+use super::show::timeline_of;
 use super::text;
 use crate::context::CommandContext;
 use crate::display::{DisplayedMessage, ShownItem, Transcript, latest_items};
@@ -8,10 +9,9 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::{EDITABLE_US, Item, MAX_SYMBOL_BYTES};
-use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, MAX_PAGE, PollContent};
+use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, PollContent};
 use outvote_chat_client::e2ee::Device;
 use outvote_operator::common::output::note;
-use outvote_operator::common::time_format::DAY_US;
 use outvote_types::BoundedVec;
 use serde_json::json;
 use std::time::Duration;
@@ -188,6 +188,12 @@ impl Edit {
                 "message {index} is more than a day old, so it can no longer be edited. Reply to it, or delete it"
             )));
         }
+        if let Some(entry) = &old
+            && has_text(context, &room, entry, &text).await
+        {
+            let value = json!({"kind": "unchanged", "room": room, "index": index});
+            return Ok(CommandOutput::new(value, format!("message {index} already has this text")));
+        }
         let mut edit = context.compose(room, &Content::Edit { index, text }).await?;
         if let (ChatOperation::PostContent { notify, .. }, Some(old)) = (&mut edit, old) {
             // Do not notify people whom the original message already notified.
@@ -200,71 +206,34 @@ impl Edit {
     }
 }
 
+/// Returns true if a message is known to have this text now, after its edits.
+async fn has_text(context: &CommandContext, room: &str, message: &EntryView, text: &str) -> bool {
+    let current = async {
+        let (timeline, _) = timeline_of(&context.reader().await.ok()?, room, message.clone()).await.ok()?;
+        timeline.item(message.index)
+    };
+    matches!(timeout(LOOKUP_TIMEOUT, current).await, Ok(Some(Item::Message(current))) if current.text == text)
+}
+
 impl Delete {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room, message: index } = self.old;
         let room = context.resolve_room(&room).await?;
         let entry = subject(context, &room, index).await.ok().flatten();
-        let (answer, _) = context.execute(&ChatOperation::HideMessage { room: room.clone(), index }).await?;
-        if let Some(entry) = &entry {
-            delete_file(context, &room, entry).await?;
-        }
-        if context.is_encrypted(&room) {
-            // A deleted entry keeps its author, so an interrupted command can be repeated.
-            let deleted = match entry {
-                Some(entry) => entry,
-                None => context.reader().await?.stored_entry(&room, index).await?,
-            };
-            delete_edits(context, &room, &deleted).await?;
-        }
+        let answer = context.delete_message(&room, index, entry.as_ref()).await?;
         CommandOutput::of(&answer, format!("message {index} is deleted"))
     }
 }
 
-/// Deletes a message's file if the replicas store it in their state. They release a blob by
-/// themselves.
-async fn delete_file(context: &CommandContext, room: &str, message: &EntryView) -> Result<(), CommandError> {
-    let Some(Content::File(attachment)) = Content::read(&message.content) else { return Ok(()) };
-    let operation = ChatOperation::DropFile { room: room.into(), author: message.key, file: attachment.file };
-    match context.execute(&operation).await {
-        // The file may have been deleted with another message that had it too.
-        Err(error) if error.rejection_code() != Some("no-such-file") => Err(error.into()),
-        _ => Ok(()),
-    }
-}
-
-/// Deletes the edits of a message in an encrypted room. Replicas cannot tell which encrypted
-/// entries are edits, so they do not delete them with the message.
-async fn delete_edits(context: &CommandContext, room: &str, message: &EntryView) -> Result<(), CommandError> {
-    let (reader, mut after) = (context.reader().await?, message.index);
-    loop {
-        let (entries, ..) = reader.entries(room, (None, Some(after)), MAX_PAGE).await?;
-        for entry in entries.iter().filter(|entry| entry.key == message.key) {
-            if matches!(Content::read(&entry.content), Some(Content::Edit { index, .. }) if index == message.index)
-            {
-                context
-                    .execute(&ChatOperation::HideMessage { room: room.into(), index: entry.index })
-                    .await?;
-            }
-        }
-        match entries.last() {
-            // Edits made more than a day after the message are invalid, so the search can stop
-            // there.
-            Some(last) if last.time_us <= message.time_us.saturating_add(DAY_US) => after = last.index,
-            _ => return Ok(()),
-        }
-    }
-}
-
-/// Prints a note if the other person in a direct message room has no client that supports
-/// encryption.
+/// Prints a note if the other person in a direct message room has no encryption key yet. That is so
+/// for a user who has not opened the chat since it got encryption, or whom an import has created.
 pub(super) async fn warn_if_no_key(context: &CommandContext, room: &str) {
     if let Ok(device) = Device::for_session(context).await
         && let Some(name) = device.member_without_key(room).await
     {
         note(&format!(
-            "{} uses an older version of Outvote. They can read this message after they have updated and you have \
-             opened the chat again",
+            "{} has no encryption key yet. They can read this message after they have opened the chat, and you have \
+             opened it again",
             escape_name(&name)
         ));
     }
@@ -273,8 +242,9 @@ pub(super) async fn warn_if_no_key(context: &CommandContext, room: &str) {
 impl Direct {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let text = self.text.as_deref().map(text::read).transpose()?;
-        let room = context.open_direct(context.resolve_recipient(&self.person).await?).await?;
+        let person = context.resolve_recipient(&self.person).await?;
         if let Some(text) = text {
+            let room = context.direct_room_for_sending(person).await?;
             let answer = post(context, &room, &Content::text(text)).await?;
             warn_if_no_key(context, &room).await;
             return CommandOutput::of(
@@ -282,6 +252,7 @@ impl Direct {
                 format!("sent: direct message to {}", escape_name(&self.person)),
             );
         }
+        let room = context.open_direct(person).await?;
         let reader = context.reader().await?;
         let timeline = reader.latest_messages(&room, None, DIRECT_SHOWN).await?.0;
         let mut transcript = Transcript::with_people(context.people_for_messages(&reader).await);

@@ -52,7 +52,7 @@ impl Readers {
         let reader = context.reader().await?;
         let message = reader.message(&room, index).await?;
         let marks = context.room_marks(&room).await?;
-        let readers = marks.readers(index, &message.key);
+        let readers = marks.readers(index, &message.key, message.time_us);
         let typists = marks.typists();
         let mut people = context.people_for_text(&reader).await;
         readers.iter().chain(&typists).for_each(|user| people.note(user.key, &user.name));

@@ -2,6 +2,7 @@
 
 use super::local_invitation;
 use crate::context::CommandContext;
+use crate::devices::{create_code, offer_linking};
 use crate::error::CommandError;
 use crate::import::adopt;
 use crate::output::CommandOutput;
@@ -21,9 +22,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Creates a key on this computer and permanently registers a name for it.
 ///
-/// A name belongs to the first person who registers it. Except in a demo, this works only in a
-/// replica directory, or in the directory of somebody who may invite people to the lobby. Everybody
-/// else needs an invitation link: `outvote chat join LINK --as NAME`.
+/// A name belongs to the first person who registers it. Except in a demo, this also creates your
+/// recovery code, and works only in a replica directory, or in the directory of somebody who may
+/// invite people to the lobby. Everybody else needs a link: `outvote chat join LINK --as NAME`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: outvote chat register ada\nThe key is saved as client/identities/ada.key in the --home \
@@ -58,7 +59,7 @@ impl Register {
                     if (is_new || is_adopted) && matches!(current_name, Ok(None)) {
                         context.delete_unregistered_key()?;
                     }
-                    return Err(failure);
+                    return Err(offer_linking(&context, failure));
                 }
             },
             Err(failure) if failure.is_pending() => return Err(failure),
@@ -69,8 +70,10 @@ impl Register {
         }
         identities.set_default(&name)?;
         context.maintain_keys().await;
+        let code_for = create_code(&context).await.then(|| name.clone());
         let result = json!({"name": name, "key": key.to_hex(), "file": file.to_string_lossy()});
-        Ok(CommandOutput::new(result, format!("{name} is registered; the key is in {}", file.display())))
+        let text = format!("{name} is registered; the key is in {}", file.display());
+        Ok(CommandOutput { code_for, ..CommandOutput::new(result, text) })
     }
 }
 

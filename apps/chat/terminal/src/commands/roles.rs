@@ -44,7 +44,9 @@ pub(crate) struct Mute {
     limit: Limit,
 }
 
-/// Removes somebody from a room and stops them from returning for a limited time.
+/// Removes somebody from a room and stops them from reading it for a limited time.
+///
+/// A ban from the lobby closes all public rooms, and ends the person's invitation links.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat ban plans ben --for 7d")]
 pub(crate) struct Ban {

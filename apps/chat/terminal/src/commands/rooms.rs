@@ -12,34 +12,39 @@ use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, PollTag, Refusal, RoomSummary, RoomView, Title,
     composed, is_name,
 };
+use outvote_chat_client::ErrorKind;
 use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::rooms::merge_rooms;
 use outvote_chat_client::session::{check_name, unexpected_response};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::timeout;
 
 /// How many characters of a room's latest message the room list shows.
 const LATEST_CHARACTERS: usize = 40;
+/// How long the creation of a public room waits to learn whether its name is in use.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Lists the rooms, starting with the most recently active.
 ///
-/// The list contains all public rooms, the private rooms that you are in, and your direct messages.
+/// The list has the public rooms that you may read, your private rooms and your direct messages.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat rooms")]
 pub(crate) struct Rooms {}
 
-/// Creates a room, which is public unless you pass --invite-only.
+/// Creates a room, which is private and end-to-end encrypted unless you pass --public.
 ///
-/// If you already own such a room, the command succeeds without changing anything.
+/// Only the people whom you invite can read a private room's messages and name. If you already own
+/// such a room, the command succeeds without changing anything.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat create plans --invite-only")]
+#[command(after_help = "Example: outvote chat create plans")]
 pub(crate) struct Create {
     /// The name of the new room.
     room: String,
-    /// Creates a private room that only invited people can read and write. It is end-to-end
-    /// encrypted, so the replicas cannot read its messages or its name.
+    /// Creates a room that all members of the lobby and the operator of every replica can read.
     #[arg(long)]
-    invite_only: bool,
+    public: bool,
 }
 
 /// Joins a public room by its name, or any room with an invitation link.
@@ -174,14 +179,13 @@ fn latest(room: &RoomSummary, people: &People) -> String {
 
 impl Create {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let access = if self.invite_only { Access::InviteOnly } else { Access::Public };
-        let room = if self.invite_only {
-            private_room_id(context, &self.room).await?
+        let access = if self.public { Access::Public } else { Access::InviteOnly };
+        let room = if self.public {
+            public_room_name(context, &self.room).await?
         } else {
-            context.resolve_room_name(&self.room).await?
+            private_room_id(context, &self.room).await?
         };
-        if context.is_encrypted(&room)
-            && !(self.invite_only && context.require_keyring()?.is_being_created(&room))
+        if context.is_encrypted(&room) && (self.public || !context.require_keyring()?.is_being_created(&room))
         {
             if is_done(context, &room, access).await? {
                 return Ok(already(&room));
@@ -207,6 +211,17 @@ impl Create {
 fn already(room: &str) -> CommandOutput {
     let text = format!("the room {} already exists, and you own it", escape_name(room));
     CommandOutput::new(json!({"kind": "room-created", "room": room}), text)
+}
+
+/// Returns the room that the user already calls `typed`, or else the name for a new public room.
+async fn public_room_name(context: &CommandContext, typed: &str) -> Result<String, CommandError> {
+    check_name(typed)?;
+    match timeout(LOOKUP_TIMEOUT, context.resolve_room_name(typed)).await {
+        Ok(Ok(room)) => Ok(room),
+        Ok(Err(error)) if error.kind() == ErrorKind::InvalidInput => Err(error.into()),
+        // The name is meant to be public, so the request can wait for replicas that are offline.
+        _ => Ok(composed(typed)),
+    }
 }
 
 /// Returns the name under which replicas will know a private room. This is a new random ID, unless
@@ -246,7 +261,7 @@ impl JoinRoom {
             return invitations::redeem(context, invitation?, outvote_chat::Invitation::title_in(&self.room))
                 .await;
         }
-        let room = context.resolve_room(&self.room).await?;
+        let room = context.resolve_room_for_queue(&self.room).await?;
         let text = format!("you are in {}", escape_name(&room));
         context.run_operation(&ChatOperation::Join { room }, text).await
     }

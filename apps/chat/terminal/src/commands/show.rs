@@ -18,13 +18,8 @@ use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_operator::common::files;
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::path::PathBuf;
 
-/// How many entries after a message, and how many at the end of its room, are searched for edits
-/// and reactions by default.
-const SEARCHED_AFTER: u64 = 1000;
-const SEARCHED_LATEST: u64 = 500;
 /// The indentation of a text's continuation lines.
 const INDENT: usize = 2;
 const NO_RECEIPT_AFTER_MIGRATION: &str = "this message is from before the chat moved to this cluster, so these replicas have no \
@@ -45,10 +40,6 @@ pub(crate) struct Show {
     /// message in the receipt.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
-    /// Searches the whole rest of a long room for edits and reactions, which takes longer. By
-    /// default, only the entries after the message and the room's latest entries are searched.
-    #[arg(long)]
-    all: bool,
 }
 
 impl Show {
@@ -72,12 +63,7 @@ impl Show {
             (None, None) => NO_RECEIPT_AFTER_MIGRATION.into(),
         };
         let proof = report::proof(&reader, &entry).await;
-        let (updates, skipped) = edits_and_reactions(&reader, &room, index, self.all).await?;
-        let (mut timeline, mut names) = (Timeline::default(), BTreeMap::new());
-        for entry in updates.into_iter().chain([entry]) {
-            names.insert(entry.key, entry.author.clone());
-            timeline.take(entry);
-        }
+        let (timeline, mut names) = timeline_of(&reader, &room, entry).await?;
         let item =
             ShownItem::load(&reader, &room, timeline.item(index).ok_or_else(unexpected_response)?).await;
         let mut people = context.people_for_messages(&reader).await;
@@ -97,15 +83,6 @@ impl Show {
         details.extend(result.iter().map(|line| format!("\n{line}")));
         details.extend(proof.map(|proof| format!("\n{proof}")));
         let mut value = serde_json::to_value(&message).map_err(CommandError::failed)?;
-        value["complete"] = skipped.is_empty().into();
-        if !skipped.is_empty() {
-            details.push_str(&format!(
-                "\nthe room's entries {} to {} were not searched, so edits of this message or reactions \
-                 to it may be missing; pass --all to include them",
-                skipped.start,
-                skipped.end - 1
-            ));
-        }
         if let Some(secret) = secret {
             value["secret"] = hex::encode(secret.0).into();
         }
@@ -113,28 +90,29 @@ impl Show {
     }
 }
 
-/// Finds the edits and reactions for the message at `index`, and the range of entries that was not
-/// searched. Replicas cannot look them up by message, because they are encrypted in private rooms.
-/// Most come soon after their message, so the middle of a long room is skipped unless `is_all`.
-async fn edits_and_reactions(
+/// Returns a timeline of one message with its edits and reactions, and the names of their authors.
+/// It searches the whole rest of the room, because replicas cannot read encrypted references.
+pub(super) async fn timeline_of(
     reader: &Reader,
     room: &str,
-    index: u64,
-    is_all: bool,
-) -> Result<(Vec<EntryView>, Range<u64>), CommandError> {
-    let (mut updates, mut next, mut skipped) = (Vec::new(), index + 1, 0..0);
+    message: EntryView,
+) -> Result<(Timeline, BTreeMap<PublicKey, String>), CommandError> {
+    let index = message.index;
+    let mut names = BTreeMap::from([(message.key, message.author.clone())]);
+    let mut timeline = Timeline::default();
+    timeline.take(message);
+    let mut next = index + 1;
     loop {
         let (mut page, end, _) = reader.stored_entries(room, (None, Some(next - 1)), MAX_PAGE).await?;
         next = page.last().map_or(end, |last| last.index + 1);
         page.retain(targets_another_entry);
         let opened = reader.decrypt(room, page).await?;
-        updates.extend(opened.into_iter().filter(|entry| subject_of(entry) == Some(index)));
-        if next >= end {
-            return Ok((updates, skipped));
+        for entry in opened.into_iter().filter(|entry| subject_of(entry) == Some(index)) {
+            names.insert(entry.key, entry.author.clone());
+            timeline.take(entry);
         }
-        let latest = end.saturating_sub(SEARCHED_LATEST);
-        if !is_all && skipped.is_empty() && next > index + SEARCHED_AFTER && next < latest {
-            (skipped, next) = (next..latest, latest);
+        if next >= end {
+            return Ok((timeline, names));
         }
     }
 }
@@ -186,6 +164,7 @@ fn format_details(
     lines.extend(
         message.nick.as_ref().map(|nick| format!("imported, originally written by {}", escape_name(nick))),
     );
+    lines.extend(message.written_us.map(|time_us| format!("written {} UTC", LogTime::of_agreed(time_us))));
     lines.extend(answered.map(|answered| format!("in reply to {answered}")));
     lines.extend(message.first_text.as_ref().map(|first| format!("original text: {}", text(first))));
     let reactions = message.reactions.iter();

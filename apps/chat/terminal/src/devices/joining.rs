@@ -8,6 +8,7 @@ use clap::Args;
 use outvote_chat::devices::OfferCode;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::LinkProgress;
+use outvote_crypto::shell::shell_word;
 use outvote_operator::common::output::note;
 use outvote_text::pasted::Kind;
 use serde_json::json;
@@ -52,4 +53,18 @@ fn show_progress(progress: LinkProgress<'_>) {
         )),
         _ => note("Waiting for your other device."),
     }
+}
+
+/// Tells somebody whose chosen name is taken how to use it on this device, in case it is their own.
+pub(crate) fn offer_linking(context: &CommandContext, failure: CommandError) -> CommandError {
+    if !failure.has_code("name-taken") && !failure.has_code("name-too-similar") {
+        return failure;
+    }
+    let home = shell_word(context.folder.path());
+    let message = format!(
+        "{failure}\nIf that user is you, link this device instead. Run `outvote chat devices add` on your other \
+         device, and `outvote chat devices join CODE --home {home}` here. Or use your recovery code with `outvote chat \
+         recover --home {home}`"
+    );
+    failure.with_message(message)
 }

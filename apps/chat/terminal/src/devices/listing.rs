@@ -27,6 +27,11 @@ pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, Comma
                 .into(),
         );
     }
+    if context.unsaved_recovery_code()?.is_some() {
+        lines.push(
+            "your recovery code exists only on this disk. Show it with `outvote chat devices code`".into(),
+        );
+    }
     if own.chain.listed().any(|(_, record)| record.is_code && record.label.is_empty()) {
         lines.push(OLDER_CODE.into());
     }

@@ -1,9 +1,11 @@
 //! `outvote chat devices` and `outvote chat recover`: one name on several devices.
 //!
 //! `adding` and `joining` are the old and the new device's side of linking. `recovery` handles the
-//! recovery code, `input` standard input, and `notices` the warnings that follow other commands.
+//! recovery code, `first_code` the one that joining creates, `input` standard input, and `notices`
+//! the warnings that follow other commands.
 
 mod adding;
+mod first_code;
 mod input;
 mod joining;
 mod labels;
@@ -14,6 +16,8 @@ mod recovery;
 mod removing;
 mod setup;
 
+pub(crate) use first_code::{ask_for_code, create_code, offer_code};
+pub(crate) use joining::offer_linking;
 pub(crate) use notices::{warn_after, warn_during};
 
 pub(crate) use recovery::Recover;

@@ -75,7 +75,8 @@ fn describe_warnings(own: &DeviceState, me: &PublicKey) -> Vec<String> {
     if let Some(revocation) = chain.key(me).and_then(|record| record.struck) {
         notices.push(format!(
             "this device was removed by {}, {} UTC. If you did not remove it, get your name back with `outvote chat \
-             recover --alone`, or with `outvote chat devices vote` on two older devices",
+             recover --alone`, or with `outvote chat devices vote` on two older devices. To join under another name, \
+             run `outvote chat join LINK --as NAME`",
             describe_keys(chain, &[revocation.by]),
             LogTime::of_agreed(revocation.time.0),
         ));

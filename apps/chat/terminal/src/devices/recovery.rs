@@ -24,7 +24,8 @@ pub(super) const OLDER_CODE: &str = "Your recovery code was made by an older ver
 /// Creates a recovery code, which restores your name, rooms and messages if you lose all your
 /// devices.
 ///
-/// The code is shown only once and is not stored anywhere. It replaces your previous code.
+/// If you have not saved the code that joining created, this shows that code, and deletes its file.
+/// Otherwise the new code replaces your previous one. It is shown only once, and is not stored.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices code")]
 pub(super) struct Code {}
@@ -51,10 +52,8 @@ pub(crate) struct Recover {
     label: Label,
 }
 
-fn format_code(code: &RecoveryCode) -> String {
-    format!(
-        "{code}\nKeep this recovery code on paper. Anyone who finds it could become you, so it is shown only now."
-    )
+pub(super) fn format_code(code: &RecoveryCode) -> String {
+    format!("{code}\nKeep this recovery code on paper. Anyone who finds it could become you.")
 }
 
 /// G40: warns if the new code cannot override a thief yet.
@@ -86,6 +85,13 @@ fn show_pending_code(
 
 impl Code {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        if context.unsaved_recovery_code()?.is_some()
+            && let Some(code) = Box::pin(context.ensure_recovery_code()).await?
+        {
+            context.confirm_recovery_code_saved()?;
+            let value = json!({"code": code.to_string(), "key": code.keys().public_key().to_hex()});
+            return Ok(CommandOutput::new(value, format_code(&code)));
+        }
         let mut own = DeviceState::of(context).await?;
         let old: Vec<_> =
             own.chain.listed().filter(|(_, record)| record.is_code).map(|(key, _)| *key).collect();

@@ -25,8 +25,9 @@ pub(crate) struct Transcript {
     heading: Option<String>,
     /// True once the warning about dates in the future has been printed.
     is_explained: bool,
-    /// True if messages are shown with their numbers, which a user at a terminal needs for
-    /// replying. Files never have them.
+    /// True if a person reads the text at a terminal. Otherwise `chat import` may read it.
+    is_for_terminal: bool,
+    /// True if messages are shown with their numbers, which commands and replies refer to.
     is_numbered: bool,
     /// The known users, for distinguishing look-alike names at a terminal.
     people: People,
@@ -36,11 +37,12 @@ pub(crate) struct Transcript {
 
 impl Default for Transcript {
     fn default() -> Self {
-        let is_numbered = stdout().is_terminal();
+        let is_for_terminal = stdout().is_terminal();
         Self {
             heading: None,
             is_explained: false,
-            is_numbered,
+            is_for_terminal,
+            is_numbered: is_for_terminal,
             people: People::default(),
             quotes: BTreeMap::new(),
         }
@@ -48,9 +50,9 @@ impl Default for Transcript {
 }
 
 impl Transcript {
-    /// Creates a transcript in the file format, even if stdout is a terminal.
+    /// Creates a transcript for an export, even if stdout is a terminal.
     pub(crate) fn for_a_file() -> Self {
-        Self { is_numbered: false, ..Self::default() }
+        Self { is_for_terminal: false, is_numbered: true, ..Self::default() }
     }
 
     /// A transcript in which look-alikes of these people are tagged.
@@ -81,7 +83,7 @@ impl Transcript {
         let (Item::Message(message), Some(poll)) = (item, poll) else { return self.format_plain(item) };
         note_voters(poll, &mut self.people);
         // The result lists the choices. A file repeats them, because an import skips the result.
-        let text = if self.is_numbered { poll_heading(poll) } else { message.text.clone() };
+        let text = if self.is_for_terminal { poll_heading(poll) } else { message.text.clone() };
         let mut text = self.format_plain(&Item::Message(Box::new(MessageItem { text, ..*message.clone() })));
         // A message's own lines are indented further, so they cannot pose as a result.
         for line in result_lines(poll, &self.people) {
@@ -93,7 +95,7 @@ impl Transcript {
     fn format_plain(&mut self, item: &Item) -> String {
         self.record_author(item);
         // Names in files are not tagged, because `chat import` reads them.
-        let named = self.is_numbered.then(|| self.people.name_in(item.clone()));
+        let named = self.is_for_terminal.then(|| self.people.name_in(item.clone()));
         match named.as_ref().unwrap_or(item) {
             Item::Message(message) => self.format_message(message),
             Item::Change(change) => {
@@ -131,13 +133,17 @@ impl Transcript {
         } else {
             message.annotations()
         };
-        if !self.is_numbered && !remarks.is_empty() {
+        let written = written_remark(message);
+        if self.is_for_terminal {
+            text.extend(written.map(|written| format!(" {written}")));
+        } else if written.is_some() || !remarks.is_empty() {
+            let remarks = format!("{} {remarks}", written.unwrap_or_default());
             // Put remarks on their own line. After the text, they would be imported as part of the
             // message.
-            text.push_str(&format!("\n{ANNOTATION_PREFIX}{}", escape(&remarks)));
+            text.push_str(&format!("\n{ANNOTATION_PREFIX}{}", escape(remarks.trim())));
         }
         if !is_confirmed(message) {
-            text.push_str(&if self.is_numbered {
+            text.push_str(&if self.is_for_terminal {
                 format!(" {UNCONFIRMED}")
             } else {
                 format!("\n{ANNOTATION_PREFIX}{UNCONFIRMED}")
@@ -151,7 +157,7 @@ impl Transcript {
 
     /// Returns a message's text. At a terminal, a reply also quotes the message that it answers.
     fn message_text(&mut self, message: &MessageItem) -> String {
-        if !self.is_numbered {
+        if !self.is_for_terminal {
             let alone =
                 MessageItem { reply: None, is_edited: false, reactions: Vec::new(), ..message.clone() };
             return alone.describe();
@@ -170,6 +176,12 @@ impl Transcript {
         }
         body
     }
+}
+
+/// U5: says when a message was written, in UTC, if it was confirmed much later.
+pub(crate) fn written_remark(message: &MessageItem) -> Option<String> {
+    let time = LogTime { second: None, ..LogTime::of_agreed(message.written_us?) };
+    Some(format!("(written {time})"))
 }
 
 /// Describes a membership change in a sentence.

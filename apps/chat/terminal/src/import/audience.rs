@@ -2,11 +2,10 @@
 
 use crate::context::CommandContext;
 use crate::error::CommandError;
-use outvote_chat::sealed::is_random_name;
 use outvote_chat::view::People;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title, composed};
 use outvote_chat_client::e2ee::Device;
-use outvote_chat_client::session::{Reader, check_name, unexpected_response};
+use outvote_chat_client::session::{Reader, unexpected_response};
 
 /// The room that an import posts in.
 #[derive(Clone, Debug, Default)]
@@ -113,7 +112,7 @@ impl Audience {
         match (self.privacy, self.is_new) {
             (Privacy::Public, _) => {
                 format!(
-                    "{room} is public: everyone in this chat and the operator of every replica can read it"
+                    "{room} is public: everyone in the lobby and the operator of every replica can read it"
                 )
             }
             (Privacy::Unencrypted, _) => format!(
@@ -131,24 +130,12 @@ impl Audience {
     }
 }
 
-/// Resolves the typed name of the import's room. Returns `None` if it is the title of a new
-/// encrypted room, which no query or operation may contain.
-pub(super) async fn find_room(
-    context: &CommandContext,
-    reader: &Reader,
-    typed: &str,
-    wants_private: bool,
-) -> Result<Option<String>, CommandError> {
-    check_name(typed)?;
-    if wants_private
-        && !typed.starts_with('@')
-        && !is_random_name(typed)
-        && let Some(device) = Device::of(reader)
-    {
-        return Ok(device.find_room_privately(typed).await?);
+/// Resolves the typed name of the import's room. Returns `None` if the import has to create it.
+pub(super) async fn find_room(context: &CommandContext, typed: &str) -> Result<Option<String>, CommandError> {
+    match context.resolve_room(typed).await {
+        Err(error) if error.rejection_code() == Some("no-such-room") => Ok(None),
+        found => Ok(Some(found?)),
     }
-    let room = context.resolve_room(typed).await?;
-    Ok(Some(context.confirm_room(&room).await?.unwrap_or(room)))
 }
 
 /// Creates an encrypted room with this title and returns its id. `room` is the id of an earlier,

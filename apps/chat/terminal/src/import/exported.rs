@@ -10,9 +10,10 @@ use outvote_chat::{Attachment, Content, MAX_BLOB_FILE_BYTES, MAX_FILE_BYTES, MAX
 use outvote_types::{Digest, WallTime};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::Read as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Media types are cut to this many characters.
@@ -31,8 +32,6 @@ struct Outline {
 
 #[derive(Deserialize)]
 struct Room {
-    /// Only `chat export` records this.
-    access: Option<String>,
     messages: Capped<Exported>,
 }
 
@@ -49,26 +48,26 @@ pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed
     let outline = values().into_iter::<Outline>().next().transpose().map_err(invalid)?;
     let rooms: Box<dyn Iterator<Item = serde_json::Result<Room>>> = match outline {
         Some(Outline { messages: Some(_) }) => Box::new(values().into_iter()),
-        _ => {
-            Box::new(values().into_iter().map(|one| Ok(Room { access: None, messages: Capped(vec![one?]) })))
-        }
+        _ => Box::new(values().into_iter().map(|one| Ok(Room { messages: Capped(vec![one?]) }))),
     };
-    let (mut parsed, mut number) = (Parsed { is_public: true, ..Parsed::default() }, 0);
+    let (mut parsed, mut number) = (Parsed::default(), 0);
     for room in rooms {
-        let Room { access, messages } = room.map_err(invalid)?;
-        parsed.is_public &= access.as_deref() == Some("public");
+        let Room { messages } = room.map_err(invalid)?;
         for exported in messages.0 {
             number += 1;
             match exported.read(number) {
                 _ if exported.deleted => parsed.events += 1,
                 Some((mut message, attachment)) => {
-                    match attachment.map(|about| load_attachment(&files, about)).transpose() {
-                        Ok(file) => message.file = file.map(Arc::new),
-                        Err(skipped) => parsed.skipped_files.push(skipped),
-                    }
-                    if let Some(file) = &message.file {
-                        *attached_bytes += file.bytes.len();
-                        parsed.file_paths.insert(file.about.file, files.join(file.about.file.to_hex()));
+                    if let Some(about) = attachment {
+                        let path = files.join(exported.file_name().unwrap_or(about.file.to_hex().as_ref()));
+                        match load_attachment(&path, about) {
+                            Ok(file) => {
+                                *attached_bytes += file.bytes.len();
+                                parsed.file_paths.insert(file.about.file, path);
+                                message.file = Some(Arc::new(file));
+                            }
+                            Err(skipped) => parsed.skipped_files.push(skipped),
+                        }
                     }
                     parsed.messages.push(message);
                 }
@@ -116,6 +115,9 @@ struct Exported {
 #[derive(Deserialize)]
 struct ExportedFile {
     file: String,
+    /// The file's place in the export. Exports of earlier releases name a file by its digest.
+    #[serde(default)]
+    path: Option<PathBuf>,
     size: u32,
     name: String,
     media: String,
@@ -152,6 +154,11 @@ impl Exported {
         is_taken.then_some((Message { nick, text, time, line, file: None }, about))
     }
 
+    /// Returns only the last part of the attachment's path, which must not lead out of the export.
+    fn file_name(&self) -> Option<&OsStr> {
+        self.file.as_ref()?.path.as_ref()?.file_name()
+    }
+
     fn attachment(&self, file: &ExportedFile) -> Attachment {
         let ExportedFile { size, width, height, .. } = *file;
         let media = file.media.chars().take(MEDIA_CHARACTERS).collect();
@@ -162,11 +169,10 @@ impl Exported {
     }
 }
 
-/// Loads an attachment from `files`, where it is named by its digest. A large one is only checked,
-/// and is read again when it is sent.
-fn load_attachment(files: &Path, about: Attachment) -> Result<LoggedFile, SkippedFile> {
-    let (path, mut bytes) = (files.join(about.file.to_hex()), Vec::new());
-    let reason = match File::open(&path) {
+/// Loads an attachment. A large one is only checked, and is read again when it is sent.
+fn load_attachment(path: &Path, about: Attachment) -> Result<LoggedFile, SkippedFile> {
+    let mut bytes = Vec::new();
+    let reason = match File::open(path) {
         Err(_) => SkipReason::Unreadable,
         Ok(_) if about.size > MAX_BLOB_FILE_BYTES => SkipReason::Size,
         Ok(file) => match file.take(u64::from(about.size) + 1).read_to_end(&mut bytes) {

@@ -76,8 +76,6 @@ pub(super) struct Logs {
     pub(super) skipped_files: Vec<SkippedFile>,
     /// See [`Parsed::file_paths`].
     pub(super) file_paths: BTreeMap<Digest, PathBuf>,
-    /// The first file whose messages may be private.
-    pub(super) private_file: Option<String>,
 }
 
 impl Logs {
@@ -114,12 +112,9 @@ impl Logs {
                 shown += 1;
             }
             if let Some(time) = first_future_time(&parsed.messages) {
-                logs.future_date.get_or_insert((name.clone(), time));
+                logs.future_date.get_or_insert((name, time));
             }
             logs.messenger_exports.extend(parsed.is_messenger_export.then_some(logs.messages.len()));
-            if !parsed.is_public && !parsed.messages.is_empty() {
-                logs.private_file.get_or_insert(name);
-            }
             logs.twelve_hours.extend(parsed.has_twelve_hours.then_some(logs.messages.len()));
             logs.events += parsed.events;
             logs.unreadable += parsed.unreadable;
@@ -149,7 +144,7 @@ fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> 
     let day = options.date.or_else(|| LogDay::of_file_name(source.path.file_name()?.to_str()?));
     let lines = LogLines::new(&source.bytes[..], &source.name, day);
     let mut lines = if options.clock == Some(Clock::Pm) { lines.beginning_after_noon() } else { lines };
-    let mut parsed = Parsed { is_public: source.format == Format::IrcLog, ..Parsed::default() };
+    let mut parsed = Parsed::default();
     for item in lines.by_ref() {
         match item {
             Ok(message) => parsed.messages.push(message),

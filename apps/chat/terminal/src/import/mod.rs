@@ -6,6 +6,7 @@
 
 mod audience;
 mod capped;
+mod deleted_gaps;
 mod exported;
 mod keys;
 mod logs;
@@ -49,8 +50,8 @@ const HELP: &str = "\
 Reads WhatsApp's text export, Telegram's JSON export, IRC logs (irssi, WeeChat, ZNC, HexChat, mIRC, Textual, Eggdrop), and the output \
 of `chat history`, `tail` and `export`. Each message keeps its time. One import reads up to 256 MiB and 500,000 messages.
 
-An import cannot be undone, so check it with --dry-run first, which also shows who will be able to read the room. IRC logs and exports \
-of public rooms create a public room. Everything else creates an end-to-end encrypted room, unless you pass --public.
+An import cannot be undone, so check it with --dry-run first, which also shows who will be able to read the room. A new room is \
+end-to-end encrypted, and a room that is not encrypted is refused, unless you pass --public.
 
 Messages that are already in the room are skipped, so you can run the same command again after an interruption. You post each message, \
 labelled with its original sender. In a demo's unencrypted rooms, each sender becomes a user whose key is kept in client/import.
@@ -74,12 +75,9 @@ pub(crate) struct Import {
     /// Posts without asking first. This is the default when there is no terminal.
     #[arg(long)]
     yes: bool,
-    /// Allows messages that may be private in a room that is not encrypted. A new room is public.
-    #[arg(long, conflicts_with = "invite_only")]
-    public: bool,
-    /// Treats the files as private even if they are IRC logs. A new room is end-to-end encrypted.
+    /// Allows a room that is not encrypted. A new room is then public.
     #[arg(long)]
-    invite_only: bool,
+    public: bool,
     /// Posts the readable messages even if parts of a file cannot be read.
     #[arg(long)]
     skip_unreadable: bool,
@@ -123,13 +121,15 @@ impl Import {
 
         let reader = context.reader().await?;
         context.require_newest_rules().await?;
-        let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
+        let is_private = !self.public;
         // This comes before any read, because a request in flight could still create the room.
         let resumed = match &importer {
             Some(importer) => importer.cancel_interrupted().await?,
             None => false,
         };
-        let found = audience::find_room(context, &reader, &self.room, is_private).await?;
+        // Without a user there is no encrypted room, and looking for one would reveal its title.
+        let has_rooms = reader.key().is_some() || !is_private;
+        let found = if has_rooms { audience::find_room(context, &self.room).await? } else { None };
         let audience = match &found {
             Some(room) => Audience::of(context, &reader, room, is_private).await?,
             None => Audience::of_new_room(reader.key().is_some(), &self.room, is_private)?,
@@ -233,11 +233,11 @@ impl Import {
     fn warnings(&self, logs: &Logs, exposes_private: bool) -> Vec<String> {
         let mut warnings = Vec::new();
         if exposes_private {
-            warnings.push(format!(
-                "{} may contain private messages, and this room is not end-to-end encrypted. Give --room a new name to \
-                 create an encrypted room, or pass --public to post them here anyway",
-                logs.private_file.as_deref().unwrap_or("the import")
-            ));
+            warnings.push(
+                "the import may contain private messages, and this room is not end-to-end encrypted. Give --room a new \
+                 name to create an encrypted room, or pass --public to post them here anyway"
+                    .into(),
+            );
         }
         if logs.unreadable > 0 && !self.skip_unreadable {
             warnings.push(format!(
@@ -286,12 +286,15 @@ impl Import {
         };
         let posters_name = poster.as_ref().map(|(name, _)| name.as_str());
         let mut summary = Summary::new(&context.room_names().of(&self.room), audience, &logs);
-        let Found { mut posted, is_private_room, deleted } = if is_new_room {
+        let Found { mut posted, is_private_room, mut deleted, gaps } = if is_new_room {
             Found::default()
         } else {
             let room = (&*self.room, audience.privacy != Privacy::Public);
             room::read(reader, room, &keys.used_by_imports(&identities), posters_name).await?
         };
+        if poster.is_some() {
+            deleted.recognised = gaps.fill(&logs.messages, &mut posted);
+        }
         let new = new_messages(logs, &mut posted);
         let doubtful = posted.doubtful();
 

@@ -4,7 +4,7 @@ use super::keys::NickKeys;
 use crate::error::CommandError;
 use crate::parsers::log_name;
 use outvote::KeyPair;
-use outvote_chat::{ChatAnswer, ChatQuestion};
+use outvote_chat::{ChatAnswer, ChatQuestion, MAX_PAGE, confusable_forms};
 use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_operator::common::identities::Identities;
 use outvote_types::PublicKey;
@@ -39,6 +39,7 @@ impl NickNames {
     ) -> Result<Self, CommandError> {
         let mut names = Self::default();
         let mut given = BTreeSet::new();
+        let mut taken = taken_forms(reader).await?;
         let mut open: Vec<(String, u32)> = nicks.into_iter().rev().map(|nick| (nick, 0)).collect();
         while !open.is_empty() {
             let mut lookups = JoinSet::new();
@@ -59,8 +60,14 @@ impl NickNames {
                 {
                     own = None;
                 }
-                let is_free = holder.is_none() || own.is_some() || keys.public_key(&name) == holder;
+                let forms = confusable_forms(&name);
+                let is_free = match holder {
+                    // G89: the replicas refuse a new name that looks like another one.
+                    None => forms.iter().all(|form| !taken.contains(form)),
+                    Some(_) => own.is_some() || keys.public_key(&name) == holder,
+                };
                 if is_free && given.insert(name.clone()) {
+                    taken.extend(forms);
                     names.own.extend(own.map(|key| (name.clone(), key)));
                     names.registered.extend(holder.map(|_| name.clone()));
                     names.of_nicks.insert(nick, name);
@@ -74,6 +81,28 @@ impl NickNames {
             }
         }
         Ok(names)
+    }
+}
+
+/// Returns the confusable forms of all users' names and display names.
+async fn taken_forms(reader: &Reader) -> Result<BTreeSet<String>, CommandError> {
+    let profiles = reader.people_with_profiles().await;
+    let mut forms = BTreeSet::new();
+    let mut after = None;
+    loop {
+        let query = ChatQuestion::Directory { starts_with: String::new(), after, limit: MAX_PAGE };
+        let (ChatAnswer::Directory { people, next }, _) = reader.query(&query).await? else {
+            return Err(unexpected_response().into());
+        };
+        for user in &people {
+            forms.extend(
+                profiles.display_name(&user.key).into_iter().chain([&*user.name]).flat_map(confusable_forms),
+            );
+        }
+        if next.is_none() {
+            return Ok(forms);
+        }
+        after = next;
     }
 }
 

@@ -26,8 +26,6 @@ pub(super) struct Parsed {
     pub(super) has_twelve_hours: bool,
     /// Whether a messenger wrote the file. Its next export may show the same messages differently.
     pub(super) is_messenger_export: bool,
-    /// Whether the messages were public where they came from. False if that is not known.
-    pub(super) is_public: bool,
 }
 
 /// An attachment of which only the name is imported.

@@ -1,5 +1,6 @@
 //! Reads the existing messages of the target room, so that the import can skip duplicates.
 
+use super::deleted_gaps::Gaps;
 use crate::error::CommandError;
 use crate::old_receipts::OldReceipts;
 use crate::output::counted;
@@ -31,6 +32,7 @@ pub(super) struct Found {
     /// True if users must be invited before they can post.
     pub(super) is_private_room: bool,
     pub(super) deleted: Deleted,
+    pub(super) gaps: Gaps,
 }
 
 /// A room's deleted messages, whose text the replicas conceal.
@@ -40,6 +42,8 @@ pub(super) struct Deleted {
     all: BTreeSet<(u64, u64)>,
     /// The index, block and position of those that the importer has posted.
     own: BTreeMap<(u64, u64), (u64, Sequence, u32)>,
+    /// Those that were recognised by their neighbours.
+    pub(super) recognised: BTreeSet<(u64, u64)>,
 }
 
 impl Deleted {
@@ -52,7 +56,11 @@ impl Deleted {
         plan: &mut ImportPlan,
     ) -> Result<Vec<(u64, Sequence, u32)>, CommandError> {
         Importer::skip_deleted(session, room, &mut self.all, plan)?;
-        Ok(self.all.iter().filter_map(|message| self.own.get(message).copied()).collect())
+        Ok(self
+            .all
+            .difference(&self.recognised)
+            .filter_map(|message| self.own.get(message).copied())
+            .collect())
     }
 }
 
@@ -86,10 +94,12 @@ pub(super) async fn read(
     }
     let (mut posted, mut deleted, mut forgotten) = (Posted::default(), Deleted::default(), 0);
     let (receipts, mut too_old) = (OldReceipts::new(reader, room), 0);
+    let mut gaps = Gaps::default();
     let mut pages = Pages::latest(reader, room, None, u64::MAX).await?;
     while let Some(page) = pages.next().await? {
         for item in page.items {
             let Item::Message(message) = item else { continue };
+            gaps.take(&message);
             let is_import = imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
             let is_shown = message.is_deleted && importer.is_none();
             let hidden = if is_shown { deleted_text(reader, &receipts, &message).await } else { None };
@@ -123,7 +133,7 @@ pub(super) async fn read(
         ));
     }
     note_too_old(too_old);
-    Ok(Found { posted, is_private_room, deleted })
+    Ok(Found { posted, is_private_room, deleted, gaps })
 }
 
 /// Warns that deleted messages may be posted again, because nothing is left of their text.

@@ -55,6 +55,9 @@ impl State {
                     text.push_str("\nPress Esc to quit and print the link, so that you can copy it");
                     self.link = link;
                 }
+                if command.line.trim() == "read" && command.room == self.room {
+                    self.catch_up();
+                }
                 entered = room.filter(|_| is_awaited);
             }
             CommandResult::Failed | CommandResult::Usage if !is_help(&command.line) => {
@@ -69,14 +72,9 @@ impl State {
 
     /// Switches to a room, and takes along the text that was typed while that room was opening.
     fn enter_with_input(&mut self, room: &str) {
-        let mut typed = std::mem::take(&mut self.input);
+        let typed = std::mem::take(&mut self.input);
         self.enter(room);
-        if !typed.text().is_empty() {
-            if !self.input.text().is_empty() {
-                typed.prepend_line(self.input.text());
-            }
-            self.input = typed;
-        }
+        self.take_along(typed);
     }
 }
 
@@ -84,8 +82,10 @@ impl State {
 mod tests {
     use super::super::keyboard::{Action, on_event};
     use super::*;
+    use outvote_chat::view::DeliveryStatus;
     use outvote_types::PublicKey;
     use ratatui::crossterm::event::{Event, KeyCode};
+    use std::collections::BTreeMap;
 
     fn in_lobby() -> State {
         State::new("eve".into(), PublicKey([1; 32]), Vec::new(), Some("lobby".into()))
@@ -152,6 +152,23 @@ mod tests {
         state.enter("attic");
         assert_eq!(state.finish_command(&command, String::new(), opened("porch")), None);
         assert!(matches!(enter(&mut state, "hi"), Some(Action::Send { room, .. }) if room == "attic"));
+    }
+
+    #[test]
+    fn text_that_is_typed_without_a_room_is_neither_sent_nor_lost() {
+        let mut state = State::new("eve".into(), PublicKey([1; 32]), Vec::new(), None);
+        assert!(enter(&mut state, "hello").is_none());
+        state.enter("lobby");
+        assert_eq!(state.input.text(), "hello");
+    }
+
+    #[test]
+    fn a_rejected_message_is_kept_as_a_draft() {
+        let mut state = in_lobby();
+        let Some(Action::Send { id, .. }) = enter(&mut state, "a long story") else { panic!("not sent") };
+        state.outbox.learn(id, DeliveryStatus::Refused { reason: "muted".into() });
+        assert!(state.keep_rejected());
+        assert_eq!(state.drafts(&BTreeMap::new())["lobby"], "a long story");
     }
 
     #[test]

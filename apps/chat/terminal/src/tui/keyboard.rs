@@ -15,8 +15,6 @@ pub(super) enum Action {
     Quit,
     /// Start showing this room's messages.
     ShowRoom(String),
-    /// Create a room with this name.
-    Create(String),
     /// Run a slash command.
     RunCommand(TypedCommand),
     /// Send a message.
@@ -74,7 +72,6 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
         KeyCode::Enter if is_command(state.input.text()) => {
             return Some(Action::RunCommand(state.take_command()));
         }
-        KeyCode::Enter if state.has_no_room() => return state.take_room_name().map(Action::Create),
         KeyCode::Enter => {
             return state.submit().map(|(id, room, text)| Action::Send { id, room, text, quoted: None });
         }

@@ -34,9 +34,10 @@ impl OwnMarks {
             self.stop_typing(context);
             self.last = None;
         }
-        let mut reading = self.last.as_ref().map(|(_, reading, _)| *reading).unwrap_or_default();
+        let before = self.last.as_ref().map(|(_, reading, _)| *reading).unwrap_or_default();
+        let mut reading = before;
+        reading.next = state.visit.read_to.unwrap_or(0);
         if state.is_end_seen() {
-            reading.next = state.next();
             reading.waiting = state.last_withdrawal_index;
         }
         let text = state.input.text();
@@ -47,17 +48,19 @@ impl OwnMarks {
             None => reading != Reading::default(),
         };
         if is_due {
-            context.queue_mark(room, reading);
+            // U29: a position that was reached without sharing must not be repeated as a shared one.
+            let has_read = (reading.next, reading.waiting) != (before.next, before.waiting);
+            let mut news = if has_read { reading } else { Reading::default() };
+            news.is_typing = reading.is_typing;
+            context.queue_mark(room, news);
             self.last = Some((room.clone(), reading, Instant::now()));
         }
     }
 
     /// Queues a mark that ends the user's typing, if the last one announced it.
     pub(super) fn stop_typing(&self, context: &CommandContext) {
-        if let Some((room, reading, _)) = self.last.as_ref().filter(|(_, reading, _)| reading.is_typing) {
-            let mut reading = *reading;
-            reading.is_typing = false;
-            context.queue_mark(room, reading);
+        if let Some((room, ..)) = self.last.as_ref().filter(|(_, reading, _)| reading.is_typing) {
+            context.queue_mark(room, Reading::default());
         }
     }
 }
@@ -98,27 +101,11 @@ pub(super) fn mark_lines(state: &State) -> Vec<String> {
 
 fn last_readers(state: &State) -> Option<Vec<PersonName>> {
     if let Some(entry) = state.unconfirmed.last(state.room.as_ref()?) {
-        return Some(state.marks.readers(state.last_withdrawal_index?, &entry.key));
+        return Some(state.marks.readers(state.last_withdrawal_index?, &entry.key, entry.time_us));
     }
     let (first, last) = state.timeline.span()?;
     (first..=last).rev().find_map(|index| match state.timeline.item(index)? {
-        Item::Message(message) => Some(state.marks.readers(index, &message.key)),
+        Item::Message(message) => Some(state.marks.readers(index, &message.key, message.time_us)),
         Item::Change(_) => None,
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use outvote_types::PublicKey;
-
-    #[test]
-    fn without_focus_reports_only_a_recent_key_press_counts_as_reading() {
-        let mut state = State::new("ada".into(), PublicKey([1; 32]), Vec::new(), Some("lobby".into()));
-        assert!(!state.is_end_seen());
-        state.typed_at = Some(Instant::now());
-        assert!(state.is_end_seen());
-        state.has_focus = Some(false);
-        assert!(!state.is_end_seen());
-    }
 }

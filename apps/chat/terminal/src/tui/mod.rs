@@ -1,8 +1,9 @@
 //! `outvote chat tui`: the full-screen terminal interface.
 //!
 //! `state` holds the model. `keyboard` updates it and the text field (`input`), and `view` draws it
-//! using `rows`. `notices` sends notifications while the terminal has no focus, and `worker` talks
-//! to the cluster in the background, with `marks` for read marks and `polls` for results.
+//! using `rows`. `reading` tracks what the user has seen. `notices` sends notifications while the
+//! terminal has no focus, and `worker` talks to the cluster in the background, with `marks` for
+//! read marks and `polls` for results.
 
 mod command_results;
 mod input;
@@ -12,6 +13,7 @@ mod new_messages;
 mod notices;
 mod paste;
 mod polls;
+mod reading;
 mod rows;
 mod slash_commands;
 mod state;
@@ -20,7 +22,7 @@ mod view;
 mod worker;
 
 use crate::context::CommandContext;
-use crate::devices::warn_during;
+use crate::devices::{ask_for_code, warn_during};
 use crate::error::{CommandError, queued_hint};
 use clap::Args;
 use keyboard::Action;
@@ -78,6 +80,7 @@ impl Tui {
         let context = Arc::new(context);
         context.listen(worker::listener(&updates));
         let (device_key, user_name) = (context.device_key()?, context.user_name()?);
+        ask_for_code(&context).await?;
         let reader = context.reader().await?;
         let room = match &self.room {
             Some(room) => Some(context.resolve_room(room).await?),
@@ -116,11 +119,14 @@ impl Tui {
                 queued_hint(context.folder.path(), &user_name, context.chosen_name().is_none())
             ));
         }
-        context.save_read_marks(&state.seen_marks())?;
-        let _ = timeout(EXIT_TIMEOUT, context.send_marks(true)).await;
+        if state.keep_rejected() {
+            note("your rejected messages are kept as drafts in their rooms");
+        }
         if state.drafts(&drafts) != drafts {
             context.save_drafts(&state.drafts(&drafts))?;
         }
+        context.save_read_marks(&state.seen_marks())?;
+        let _ = timeout(EXIT_TIMEOUT, context.send_marks(true)).await;
         let _ = timeout(EXIT_TIMEOUT, context.maintain_keys()).await;
         ended
     }
@@ -170,7 +176,6 @@ async fn event_loop(
                 match keyboard::on_event(state, &event) {
                     Some(Action::Quit) => break,
                     Some(Action::ShowRoom(room)) => worker.show_room(room),
-                    Some(Action::Create(room)) => worker.create(room),
                     Some(Action::RunCommand(command)) => worker.run_slash_command(command, state.title()),
                     Some(Action::Send { id, room, text, quoted }) => worker.send(id, room, text, quoted),
                     None => {}

@@ -66,7 +66,7 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<Command, String> {
     }
     command_line.extend(before_text.map(|_| "--".into()));
     if uses_current_room {
-        command_line.push(room.ok_or("there is no room yet: type a name for one and press Enter")?.into());
+        command_line.push(room.ok_or("you are in no room yet. Type /create NAME, or /join LINK")?.into());
     }
     command_line.extend(arguments);
     let usage_error = |_| help_text(subcommand);

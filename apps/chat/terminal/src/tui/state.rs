@@ -2,11 +2,12 @@
 
 use super::command_results::TypedCommand;
 use super::input::Input;
+use super::reading::Visit;
 use super::unconfirmed::Unconfirmed;
 use super::worker::Update;
 use crate::display::{note_voters, room_title};
-use outvote_chat::view::{Outbox, People, RoomList, Timeline};
-use outvote_chat::{EntryView, MAX_TEXT_BYTES, PollContent, ReadMark, RoomSummary, composed};
+use outvote_chat::view::{DeliveryStatus, Outbox, People, RoomList, Timeline};
+use outvote_chat::{EntryView, MAX_TEXT_BYTES, PollContent, ReadMark, RoomSummary};
 use outvote_chat_client::PollResult;
 use outvote_chat_client::internal::RoomMarks;
 use outvote_chat_client::rooms::RoomNames;
@@ -73,8 +74,9 @@ pub(super) struct State {
     pub(super) has_focus: Option<bool>,
     /// When the last key was pressed.
     pub(super) typed_at: Option<Instant>,
-    /// The user's position in each room in which later messages were shown while they were away.
-    unseen_from: BTreeMap<String, u64>,
+    /// The index of the first entry that the user has not seen, in each room that they have read.
+    pub(super) seen: BTreeMap<String, u64>,
+    pub(super) visit: Visit,
     pub(super) people: People,
     pub(super) names: RoomNames,
     /// The rooms that this device knows to be end-to-end encrypted.
@@ -105,6 +107,7 @@ impl State {
         Self {
             me,
             key,
+            seen: marks.iter().map(|mark| (mark.room.clone(), mark.next)).collect(),
             rooms: RoomList::new(key, marks),
             is_listed: false,
             room,
@@ -120,7 +123,7 @@ impl State {
             drafts: BTreeMap::new(),
             has_focus: None,
             typed_at: None,
-            unseen_from: BTreeMap::new(),
+            visit: Visit::default(),
             people: People::default(),
             names: RoomNames::default(),
             encrypted: BTreeSet::new(),
@@ -161,6 +164,7 @@ impl State {
                 if self.back == 0 && !entries.is_empty() {
                     self.timeline.keep_latest(ENTRIES_MAX);
                 }
+                self.note_arrival(&entries);
                 for entry in entries {
                     self.people.note(entry.key, &entry.author);
                     if self
@@ -248,40 +252,6 @@ impl State {
         self.has_focus.unwrap_or_else(|| self.typed_at.is_some_and(|at| at.elapsed() < WATCHED_AFTER_KEY))
     }
 
-    /// Returns true if the room's end is on screen, and the terminal has not lost the focus.
-    fn is_end_visible(&self) -> bool {
-        self.back == 0 && self.has_focus != Some(false)
-    }
-
-    /// Returns true if the room's end is on screen, and the user is watching it.
-    pub(super) fn is_end_seen(&self) -> bool {
-        self.is_end_visible() && self.is_watched()
-    }
-
-    /// Returns the positions to save and share, which exclude the messages that nobody has seen.
-    pub(super) fn seen_marks(&self) -> Vec<ReadMark> {
-        let seen = |ReadMark { room, next }| {
-            let next = self.unseen_from.get(&room).copied().unwrap_or(next);
-            ReadMark { room, next }
-        };
-        self.rooms.marks().into_iter().map(seen).collect()
-    }
-
-    /// Marks the current room as read, if its end is visible.
-    pub(super) fn mark_read(&mut self) {
-        if let Some(room) = self.room.as_ref().filter(|_| self.is_end_visible()) {
-            if self.is_watched() {
-                self.unseen_from.remove(room);
-            } else if !self.unseen_from.contains_key(room)
-                && let Some(mark) = self.rooms.marks().into_iter().find(|mark| mark.room == *room)
-            {
-                self.unseen_from.insert(mark.room, mark.next);
-            }
-            self.rooms.read(room);
-            self.unconfirmed.mark_read(room);
-        }
-    }
-
     /// Removes sent messages from the pending list once they appear in the timeline, and no
     /// earlier.
     fn remove_delivered(&mut self) {
@@ -303,17 +273,12 @@ impl State {
         self.is_listed && self.room.is_none()
     }
 
-    /// Takes the typed text as the name of the first room to create.
-    pub(super) fn take_room_name(&mut self) -> Option<String> {
-        let name = self.input.take();
-        Some(composed(name.trim())).filter(|name| !name.is_empty())
-    }
-
     /// Switches to another room.
     pub(super) fn enter(&mut self, room: &str) {
         self.opening = None;
         if self.room.as_deref() != Some(room) {
             self.timeline = Timeline::default();
+            self.visit = Visit::default();
             self.polls.clear();
             self.marks = RoomMarks::default();
             self.poll_error = None;
@@ -321,16 +286,40 @@ impl State {
             // Each room has its own draft, so that a text is not sent to the wrong room.
             let draft = self.drafts.remove(room).unwrap_or_default();
             let previous_draft = std::mem::replace(&mut self.input, draft);
-            if let Some(left) = self.room.replace(room.into()) {
-                self.drafts.insert(left, previous_draft);
+            match self.room.replace(room.into()) {
+                Some(left) => drop(self.drafts.insert(left, previous_draft)),
+                // The text was typed before any room was open.
+                None => self.take_along(previous_draft),
             }
         }
+    }
+
+    /// Continues with a text that was typed before the room on screen was open, below its draft.
+    pub(super) fn take_along(&mut self, mut typed: Input) {
+        if !typed.text().is_empty() {
+            if !self.input.text().is_empty() {
+                typed.prepend_line(self.input.text());
+            }
+            self.input = typed;
+        }
+    }
+
+    /// Turns the rejected messages into drafts, so that they outlast the program. Returns true if
+    /// there were any.
+    pub(super) fn keep_rejected(&mut self) -> bool {
+        let mut rejected = self.outbox.messages().to_vec();
+        rejected.retain(|message| matches!(message.sending, DeliveryStatus::Refused { .. }));
+        for message in rejected.iter().rev() {
+            self.input_of(Some(&message.room)).prepend_line(&message.text);
+        }
+        !rejected.is_empty()
     }
 
     /// Restores drafts from an earlier session or from another device.
     pub(super) fn take_drafts(&mut self, drafts: BTreeMap<String, String>) {
         for (room, text) in drafts {
-            self.input_of(Some(&room)).insert(&text);
+            // Unlike typing, this accepts a draft that is too long for one message.
+            self.input_of(Some(&room)).prepend_line(&text);
         }
     }
 

@@ -7,7 +7,7 @@ use super::rows::wrap_rows;
 use super::state::State;
 use crate::display::{
     UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, quote_with_name, result_lines,
-    room_title,
+    room_title, written_remark,
 };
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
@@ -53,14 +53,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
         width_from(REPLICAS_MIN_COLUMNS, REPLICAS_WIDTH),
     ];
     let [left, middle, right] = Layout::horizontal(columns).areas(body);
-    rooms(frame, left, state);
+    // Drawing the messages marks them as read, which changes the counts of the rooms.
     messages(frame, middle, state);
+    rooms(frame, left, state);
     replicas(frame, right, state);
-    let title = if state.has_no_room() {
-        " name of the first room (Enter creates it, Esc quits) ".to_string()
-    } else {
-        format!(" writing as {} (Enter sends, Tab changes room, Esc quits, /help) ", escape_name(&state.me))
-    };
+    let title =
+        format!(" writing as {} (Enter sends, Tab changes room, Esc quits, /help) ", escape_name(&state.me));
     let (columns, rows) = (input.width.saturating_sub(3), input.height.saturating_sub(2).max(1));
     let visible_input = visible_input(&state.input, columns.into(), rows.into());
     frame.render_widget(Paragraph::new(visible_input).block(Block::bordered().title(title)), input);
@@ -143,24 +141,11 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
         state.back += more;
     }
     state.page = height.saturating_sub(1).max(1);
-    let unsent = state.room.iter().flat_map(|room| {
-        state.unconfirmed.not_shown(room, &state.key, state.outbox.of_room(room)).into_iter().rev()
-    });
-    let below =
-        std::iter::once((status_lines(state), 0)).chain(unsent.map(|one| (outgoing(one), INDENT.len())));
-    let below = below.map(|(lines, indent)| wrap_lines(&lines, width, indent));
-    let all = below.chain(rows_back(state, width).map(|(_, rows)| rows));
-    // Lay out from the newest row backwards until the area is full, so that off-screen messages
-    // cost nothing.
-    let mut all = all.flat_map(|rows| rows.into_iter().rev());
-    let mut shown: Vec<Line<'_>> = all.by_ref().take(height + state.back).collect();
-    // Load older entries one page before the user scrolls to them.
-    let is_near_first = all.take(state.page).count() < state.page;
-    let back = state.back.min(shown.len().saturating_sub(height));
-    shown.drain(..back);
-    shown.truncate(height);
-    shown.reverse();
-    (state.back, state.is_near_first) = (back, is_near_first);
+    if let Some(first) = state.take_first_unread() {
+        let unread = all_rows_back(state, width).take_while(|(index, _)| *index >= first);
+        state.back = state.back.max(unread.count().saturating_sub(height));
+    }
+    let shown = visible_rows(state, width, height);
     let is_encrypted = state.room.as_ref().is_some_and(|room| state.encrypted.contains(room));
     // Truncate the title so that the encryption label always stays visible.
     let label = |title: String| {
@@ -171,11 +156,42 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
         }
     };
     let title = match state.title().map(label) {
-        Some(room) if back > 0 => format!(" {room}, scrolled up (PageDown returns) "),
+        Some(room) if state.has_unread_above() => format!(" {room}, unread above (PageUp shows it) "),
+        Some(room) if state.back > 0 => format!(" {room}, scrolled up (PageDown returns) "),
         Some(room) => format!(" {room} "),
         None => " no room ".to_string(),
     };
     frame.render_widget(Paragraph::new(shown).block(Block::bordered().title(title)), area);
+}
+
+/// Returns the rows that fit on the screen, and tells `state` which items they show.
+fn visible_rows(state: &mut State, width: usize, height: usize) -> Vec<Line<'static>> {
+    // Lay out from the newest row backwards until the area is full, so that off-screen messages
+    // cost nothing.
+    let mut all = all_rows_back(state, width);
+    let mut shown: Vec<_> = all.by_ref().take(height + state.back).collect();
+    let above: Vec<u64> = all.take(state.page).map(|(index, _)| index).collect();
+    let back = state.back.min(shown.len().saturating_sub(height));
+    let end = shown.drain(..back).map(|(index, _)| index).fold(state.next(), u64::min);
+    let start = above.first().map_or(0, |index| index.saturating_add(1));
+    state.back = back;
+    // Load older entries one page before the user scrolls to them.
+    state.is_near_first = above.len() < state.page;
+    state.show(start.max(state.timeline.span().map_or(0, |(first, _)| first))..end);
+    shown.into_iter().rev().map(|(_, row)| row).collect()
+}
+
+/// Yields every row from the bottom up, with its item's index. The rows below the timeline have the
+/// highest index.
+fn all_rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Line<'static>)> + '_ {
+    let unsent = state.room.iter().flat_map(|room| {
+        state.unconfirmed.not_shown(room, &state.key, state.outbox.of_room(room)).into_iter().rev()
+    });
+    let below =
+        std::iter::once((status_lines(state), 0)).chain(unsent.map(|one| (outgoing(one), INDENT.len())));
+    let below = below.map(move |(lines, indent)| (u64::MAX, wrap_lines(&lines, width, indent)));
+    let all = below.chain(rows_back(state, width));
+    all.flat_map(|(index, rows)| rows.into_iter().rev().map(move |row| (index, row)))
 }
 
 fn wrap_lines(lines: &[Line<'_>], width: usize, indent: usize) -> Vec<Line<'static>> {
@@ -197,6 +213,9 @@ fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line
                 vec![Line::styled(text, GREY)]
             }
         };
+        if state.visit.new_from == Some(item.index()) {
+            lines.insert(0, Line::styled("--- new ---", MENTION_STYLE));
+        }
         if items.peek().is_none_or(|earlier| day(time_of(earlier)) != today) {
             let is_ahead = is_in_future(time_of(&item));
             let note = if is_ahead { " is in the future: see `outvote status`" } else { "" };
@@ -250,6 +269,9 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
     if let Some(last) = lines.last_mut() {
         if !is_confirmed(message) {
             last.push_span(Span::styled(format!(" {UNCONFIRMED}"), Style::new().fg(Color::Magenta)));
+        }
+        if let Some(written) = written_remark(message) {
+            last.push_span(Span::styled(format!(" {written}"), GREY));
         }
         if let Some(said_us) = message.said_us {
             last.push_span(Span::styled(format!(" (said {})", LogTime::of_agreed(said_us)), GREY));
@@ -310,7 +332,7 @@ fn outgoing(outgoing: &Outgoing) -> Vec<Line<'static>> {
 fn status_lines(state: &State) -> Vec<Line<'static>> {
     let mut lines: Vec<_> = mark_lines(state).into_iter().map(|line| Line::styled(line, GREY)).collect();
     if state.has_no_room() {
-        lines.push(Line::raw("no rooms yet: type a name for one and press Enter"));
+        lines.push(Line::raw("no rooms yet: type /create NAME, or /join LINK"));
     }
     let red = Style::new().fg(Color::Red);
     lines

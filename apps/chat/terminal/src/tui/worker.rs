@@ -8,12 +8,12 @@ use super::slash_commands;
 use crate::context::{CommandContext, Listener};
 use crate::error::CommandError;
 use outvote_chat::view::{DeliveryStatus, MessageId, People};
-use outvote_chat::{Access, ChatAnswer, ChatOperation, EntryView, MAX_PAGE, ReadMark, RoomSummary};
+use outvote_chat::{ChatAnswer, EntryView, MAX_PAGE, ReadMark, RoomSummary};
 use outvote_chat_client::PollResult;
 use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::internal::RoomMarks;
 use outvote_chat_client::rooms::RoomNames;
-use outvote_chat_client::session::{Reader, check_name};
+use outvote_chat_client::session::Reader;
 use outvote_operator::common::cluster_report;
 use outvote_operator::common::cluster_status::ClusterStatus;
 use std::collections::BTreeMap;
@@ -185,21 +185,6 @@ impl Worker {
             // Sending fails only if the interface has already closed.
             let _ = updates.send(update).await;
             polls.fetch(&reader, &room, &updates).await;
-        });
-    }
-
-    /// Creates a public room. It appears in the room list once it is committed.
-    pub(super) fn create(&self, room: String) {
-        let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
-        tokio::spawn(async move {
-            let create = async {
-                check_name(&room)?;
-                let operation = ChatOperation::CreateRoom { room, access: Access::Public };
-                context.send_without_deadline(&operation).await
-            };
-            if let Err(failure) = create.await.map_err(CommandError::from) {
-                let _ = updates.send(Update::refused(failure)).await;
-            }
         });
     }
 

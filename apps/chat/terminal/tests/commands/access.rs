@@ -28,7 +28,7 @@ fn commands_grant_and_revoke_access_to_an_encrypted_room() {
     for name in ["ada", "ben", "cy"] {
         demo.done(&["chat", "register", name]);
     }
-    done(&demo, "ada", &["create", "plans", "--invite-only"]);
+    done(&demo, "ada", &["create", "plans"]);
     done(&demo, "ada", &["send", "plans", "before anybody"]);
     for name in ["ben", "cy"] {
         done(&demo, "ada", &["invite", "plans", name]);

@@ -23,7 +23,7 @@ pub(super) fn room_of<const N: usize>(replicas: &LyingReplicas<'_>, names: [&str
     let keys = names.map(|name| {
         PublicKey::from_hex(replicas.json(name, &["register", name])["key"].as_str().unwrap()).unwrap()
     });
-    replicas.done(names[0], &["create", "plans", "--invite-only"]);
+    replicas.done(names[0], &["create", "plans"]);
     for name in &names[1..N - 1] {
         replicas.done(names[0], &["invite", "plans", name]);
     }
@@ -151,7 +151,7 @@ fn all_replicas_together_cannot_add_a_reader() {
         }
         _ => {}
     });
-    replicas.done("ada", &["create", "attic", "--invite-only"]);
+    replicas.done("ada", &["create", "attic"]);
     for (name, key) in [("ben", ben), ("cy", cy)] {
         assert_eq!(replicas.json("ada", &["invite", "attic", name])["member"], key.to_hex());
     }
@@ -162,9 +162,9 @@ fn all_replicas_together_cannot_add_a_reader() {
     assert_eq!(reported["told"].as_array().unwrap().len(), 1);
     replicas.stop_lying();
 
-    replicas.done("Ben", &["register", "Ben"]);
-    let refused = replicas.run("ada", &["invite", "attic", "Ben"]);
-    assert!(refused.code == 2 && refused.err.contains("write 'Ben \u{b7} "), "{refused:?}");
+    replicas.done("b\u{e9}n", &["register", "b\u{e9}n"]);
+    let refused = replicas.run("ada", &["invite", "attic", "b\u{e9}n"]);
+    assert!(refused.code == 2 && refused.err.contains("write 'b\u{e9}n \u{b7} "), "{refused:?}");
     let names_spy = |operation: &ChatOperation| matches!(operation, ChatOperation::Admit { person, .. } | ChatOperation::OpenDirect { person } if *person == spy);
     assert!(!replicas.operations().iter().any(names_spy));
     replicas.done("ada", &["invite", "attic", refused.err.rsplit('\'').nth(1).unwrap()]);
@@ -286,7 +286,7 @@ fn false_names_are_replaced(demo: &Demo, replicas: &LyingReplicas<'_>, ben: Publ
 }
 
 fn a_roster_cannot_rename_a_known_person(replicas: &LyingReplicas<'_>) {
-    replicas.done("ada", &["create", "attic", "--invite-only"]);
+    replicas.done("ada", &["create", "attic"]);
     let before = rotations(replicas);
     replicas.lie(|_, answer| {
         if let ChatAnswer::Roster { next } = answer {

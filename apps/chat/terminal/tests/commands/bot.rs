@@ -120,7 +120,7 @@ fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica(
     for name in ["ada", "ben"] {
         stage.done(&["chat", "register", name, "--home", "net"]);
     }
-    chat(&stage, "ada", &["create", "game", "--invite-only"]);
+    chat(&stage, "ada", &["create", "game"]);
     // The bot may read this roll, but must not answer it, because it is from before it joined.
     chat(&stage, "ada", &["send", "game", "!roll"]);
     let link = chat(&stage, "ada", &["invite", "game", "--history"])["link"].as_str().unwrap().to_owned();
@@ -157,7 +157,7 @@ fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica(
     run(use_the_library(game.stage.path("bot-data"), index));
 
     game.stage.done(&["chat", "register", "eve", "--home", "net"]);
-    chat(&game.stage, "eve", &["create", "game"]);
+    chat(&game.stage, "eve", &["create", "game", "--public"]);
     let link = chat(&game.stage, "eve", &["invite", "game"])["link"].as_str().unwrap().to_owned();
     run(use_a_public_room_with_the_same_name(game.stage.path("bot-data"), link));
 }

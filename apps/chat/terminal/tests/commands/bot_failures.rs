@@ -29,7 +29,7 @@ fn a_bot_survives_a_failing_room_and_a_storage_error_and_learns_of_its_revocatio
     replicas.done("dice", &["register", "dice"]);
     // The most recently active room is polled first, so `broken` comes before `garden`.
     for room in ["garden", "broken"] {
-        replicas.done("dice", &["create", room]);
+        replicas.done("dice", &["create", room, "--public"]);
         replicas.done("ada", &["send", room, "hello"]);
     }
     let (runtime, directory) = (Runtime::new().unwrap(), demo.stage.path(DECEIVED));
@@ -90,7 +90,7 @@ async fn a_failing_room_does_not_starve_the_others(
 
 async fn a_stuck_message_holds_up_only_its_own_room(replicas: &LyingReplicas<'_>, chat: &ChatClient) {
     for room in ["stuck", "free"] {
-        replicas.done("dice", &["create", room]);
+        replicas.done("dice", &["create", room, "--public"]);
         chat.send(room, "first").await.unwrap();
     }
     let (sender, mut notices) = mpsc::unbounded_channel();

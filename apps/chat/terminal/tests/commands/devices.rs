@@ -108,7 +108,7 @@ fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
     for (home, name) in [(LAPTOP, "ada"), (BEN, "ben")] {
         friends.0.done(&["chat", "register", name, "--home", home]);
     }
-    friends.done(LAPTOP, &["create", "attic", "--invite-only"]);
+    friends.done(LAPTOP, &["create", "attic"]);
     friends.done(LAPTOP, &["send", "attic", "an old line"]);
     let code = friends.json(LAPTOP, &["devices", "code"])["code"].as_str().unwrap().to_string();
 

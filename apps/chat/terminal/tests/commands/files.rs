@@ -56,7 +56,7 @@ fn hut(settings: &str) -> Demo {
     for name in ["ben", "ada"] {
         demo.done(&["chat", "register", name]);
     }
-    demo.done(&["chat", "create", "hut", "--invite-only"]);
+    demo.done(&["chat", "create", "hut"]);
     demo.done(&["chat", "invite", "hut", "ben"]);
     demo
 }
@@ -127,8 +127,8 @@ fn files_are_resumed_downloaded_by_members_only_and_deleted_from_every_disk() {
     let empty = ["hut", "lobby"].map(|room| (room, send(&demo, room, b"")));
     assert!(empty.iter().all(|(room, index)| fetch(&demo, room, index).is_empty()));
     demo.done(&["chat", "export", "hut", "-o", "kept", "--receipts"]);
-    let digest = outvote::Digest::of(&bytes).to_hex();
-    assert!(fs::read(demo.stage.path(&format!("kept/files/{digest}"))).unwrap() == bytes);
+    let exported = format!("kept/files/{walk}-walk.bin");
+    assert!(fs::read(demo.stage.path(&exported)).unwrap() == bytes);
     demo.stage.json(&[
         "receipt",
         "verify",
@@ -137,7 +137,7 @@ fn files_are_resumed_downloaded_by_members_only_and_deleted_from_every_disk() {
         "demo/committee.toml",
     ]);
 
-    an_import_names_the_files_that_it_cannot_restore(&demo, &digest);
+    an_import_names_the_files_that_it_cannot_restore(&demo, &exported);
 
     // The replicas publish their capacities by themselves. One extreme value does not move the
     // quota, of which a user may hold a quarter.
@@ -170,12 +170,11 @@ fn a_pipe_gets_only_the_file(demo: &Demo, index: &str, bytes: &[u8]) {
     serde_json::from_str::<Value>(&receipt).unwrap();
 }
 
-/// The export `kept` has a large file with this digest, followed by an empty file.
-fn an_import_names_the_files_that_it_cannot_restore(demo: &Demo, digest: &str) {
-    let (arguments, path) =
-        (["chat", "import", "kept", "--room", "attic", "--dry-run"], format!("kept/files/{digest}"));
+/// The export `kept` has a large file at this path, followed by an empty file.
+fn an_import_names_the_files_that_it_cannot_restore(demo: &Demo, path: &str) {
+    let arguments = ["chat", "import", "kept", "--room", "attic", "--dry-run"];
     assert_eq!(demo.json(&arguments)["skipped_files"], serde_json::json!([]));
-    fs::remove_file(demo.stage.path(&path)).unwrap();
+    fs::remove_file(demo.stage.path(path)).unwrap();
     let skipped = demo.json(&arguments)["skipped_files"].take();
     assert_eq!([&skipped[0]["name"], &skipped[0]["reason"]], ["walk.bin", "unreadable"]);
 }

@@ -119,7 +119,7 @@ fn kill_the_leader_during_the_import(cluster: &Demo, import: &mut Child, dead: &
 fn import_while_leaders_die(cluster: &Demo, files: &[PathBuf], more: &[&str]) -> Value {
     let before = cluster.all_are_there();
     let files: Vec<&str> = files.iter().map(|file| file.to_str().unwrap()).collect();
-    let start = ["chat", "import", "--home", "demo", "--room", "ubuntu", "--output", "json"];
+    let start = ["chat", "import", "--home", "demo", "--room", "ubuntu", "--public", "--output", "json"];
     let child = cluster
         .stage
         .command(&[&start, more, &files].concat())
@@ -154,10 +154,9 @@ fn history_is_the_files(history: &[Value], lines: &[(String, String, u64)]) {
     let mut keys = BTreeMap::new();
     for (at, (message, (nick, logged_text, minute))) in history.iter().zip(lines).enumerate() {
         assert_eq!(message["index"].as_u64(), Some(at as u64), "no index is left out or taken twice");
-        assert_eq!(
-            (message["author"].as_str(), message["text"].as_str()),
-            (Some(&**nick), Some(&**logged_text))
-        );
+        // A nick that looks like an earlier one gets a suffix.
+        let author = message["author"].as_str().and_then(|name| name.split(" (log").next());
+        assert_eq!((author, message["text"].as_str()), (Some(&**nick), Some(&**logged_text)));
         // The time is the one in the log.
         assert_eq!(message["said_us"].as_u64().map(|us| us / 60_000_000 % 1440), Some(*minute));
         let key = message["key"].as_str().unwrap();
@@ -231,7 +230,7 @@ fn import_and_judge(files: &[PathBuf], more: &[&str]) {
     let _alone = ONE_CLUSTER.lock().unwrap_or_else(PoisonError::into_inner);
     let cluster = with_a_liar();
     cluster.register(&["bystander-of-the-import"]);
-    cluster.done(&["chat", "create", "aside"]);
+    cluster.done(&["chat", "create", "aside", "--public"]);
     let report = import_while_leaders_die(&cluster, files, more);
     eprintln!("{report}");
     let counts =

@@ -60,7 +60,7 @@ fn large_and_empty_files_are_imported_once_and_in_order() {
     interrupted.wait().unwrap();
     restart_with_min_free(&mut demo, "0");
 
-    for (room, flag, sender) in [("hut", "--invite-only", "nick"), ("porch", "--public", "author")] {
+    for (room, flag, sender) in [("hut", "--yes", "nick"), ("porch", "--public", "author")] {
         for posted in [8, 0] {
             assert_eq!(demo.json(&["chat", "import", "kept", "--room", room, flag])["posted"], posted);
         }

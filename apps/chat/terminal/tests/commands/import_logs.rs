@@ -16,7 +16,7 @@ fn write(demo: &Demo, name: &str, log: impl AsRef<[u8]>) {
 }
 
 fn import(demo: &Demo, room: &str, more: &[&str]) -> Value {
-    demo.json(&[&["chat", "import", "--room", room], more].concat())
+    demo.json(&[&["chat", "import", "--room", room, "--public"], more].concat())
 }
 
 /// Runs the import as a member with a separate directory. Each directory sees the other's import
@@ -26,7 +26,8 @@ fn import_elsewhere(demo: &Demo, room: &str, file: &str) -> Value {
     let home = demo.stage.path("elsewhere");
     fs::create_dir_all(&home).unwrap();
     fs::copy(demo.stage.path("demo/committee.toml"), home.join("committee.toml")).unwrap();
-    let report = demo.stage.json(&["chat", "import", file, "--room", room, "--home", "elsewhere"]);
+    let report =
+        demo.stage.json(&["chat", "import", file, "--room", room, "--public", "--home", "elsewhere"]);
     all_reach_each_other(&demo.stage, "demo");
     report
 }
@@ -51,6 +52,8 @@ fn each_nick_gets_its_own_user_name_and_the_importer_keeps_their_name() {
     // A dry run describes the import and changes nothing.
     let trial = import(&demo, "memories", &["old.log", "--dry-run"]);
     assert_eq!((&trial["new"], &trial["posted"], &trial["dry_run"]), (&3.into(), &0.into(), &true.into()));
+    let by_default = demo.json(&["chat", "import", "old.log", "--room", "memories", "--dry-run"]);
+    assert_eq!(by_default["readers"], "members");
     assert_eq!(trial["new_names"], serde_json::json!(["ben"]));
     assert!(!demo.stage.path("demo/client/import").exists());
     assert_eq!(demo.run(&["chat", "history", "memories"]).code, 3, "there is no such room yet");
@@ -82,9 +85,17 @@ fn each_nick_gets_its_own_user_name_and_the_importer_keeps_their_name() {
 
     // Without dates, a line that recurs on another day is not skipped unasked.
     write(&demo, "third.log", "[09:00] <ada> a question\n[09:30] <ben> not again\n");
-    let refused = demo.run(&["chat", "import", "third.log", "--room", "memories"]);
+    let refused = demo.run(&["chat", "import", "third.log", "--room", "memories", "--public"]);
     assert!(refused.code == 2 && refused.err.contains("--date"), "{refused:?}");
     assert_eq!(counts(&import(&demo, "memories", &["third.log", "--skip-undated-matches"])), [2, 1, 0]);
+
+    // G89: the replicas would refuse these nicks as names.
+    write(&demo, "alike.log", "[11:00] <ADA> one\n[11:01] <Oak> two\n[11:02] <oak> three\n");
+    assert_eq!(counts(&import(&demo, "alike", &["alike.log"])), [3, 3, 0]);
+    assert_eq!(
+        transcript(&demo, "alike"),
+        ["11:00 ADA (log): one", "11:01 Oak: two", "11:02 oak (log): three"]
+    );
 }
 
 #[test]
@@ -92,7 +103,7 @@ fn each_nick_gets_its_own_user_name_and_the_importer_keeps_their_name() {
 fn a_log_is_imported_once_in_any_file_format_and_transcripts_can_be_imported() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     demo.done(&["chat", "send", "lobby", "worth keeping"]);
     let log = "[10:00] <oak> gr\u{fc}n\n[10:00] <oak> gr\u{fc}n\n[10:01] <oak> two\n";
     write(&demo, "a.log", log);
@@ -113,7 +124,7 @@ fn a_log_is_imported_once_in_any_file_format_and_transcripts_can_be_imported() {
     write(&demo, "room.json", demo.done(&["chat", "history", "lobby", "--output", "json"]).out);
     for export in ["room.txt", "room.json"] {
         assert_eq!(counts(&import(&demo, "lobby", &[export])), [4, 0, 0], "{export}");
-        assert_eq!(counts(&import(&demo, export, &[export, "--public"])), [4, 4, 0], "{export}");
+        assert_eq!(counts(&import(&demo, export, &[export])), [4, 4, 0], "{export}");
         assert_eq!(transcript(&demo, export), transcript(&demo, "lobby"), "{export}");
     }
     assert_eq!(counts(&import(&demo, "room.txt", &["room.json"])), [4, 0, 0], "both tell the same");
@@ -144,7 +155,7 @@ fn importing_a_file_that_is_not_a_log_changes_nothing() {
     let report = import(&demo, "garden", &["quiet.log"]);
     assert_eq!((counts(&report), &report["events"]), ([0, 0, 0], &2.into()));
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "garden", "--invite-only"]);
+    demo.done(&["chat", "create", "garden"]);
 }
 
 #[test]
@@ -163,7 +174,7 @@ fn a_user_who_imports_before_registering_keeps_their_name() {
 fn importing_a_transcript_attributes_no_message_to_the_wrong_user() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "garden"]);
+    demo.done(&["chat", "create", "garden", "--public"]);
     let index = demo.json(&["chat", "send", "garden", "tea?"])["index"].to_string();
     let texts = ["tea at four?\n  ~ or five", "gladly", "so it says (edited) [+1 2]"];
     demo.done(&["chat", "edit", "garden", &index, texts[0]]);

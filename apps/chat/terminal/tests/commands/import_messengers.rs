@@ -83,6 +83,8 @@ fn a_deleted_message_stays_deleted(demo: &Demo) {
     import(demo, &["family.txt", "--room", "family"]);
     let index = demo.json(&["chat", "history", "family"])["messages"][0]["index"].to_string();
     demo.done(&["chat", "delete", "family", &index]);
+    // Another directory has no record of the import.
+    fs::remove_dir_all(demo.stage.path("demo/client/import/messages")).unwrap();
     // The same text on another day is a new message.
     write(demo, "family.txt", &format!("{WHATSAPP}21.12.26, 20:01 - Rose Oak: who comes?\n"));
     for posted in [1, 0] {
@@ -112,7 +114,14 @@ fn replicas_learn_neither_the_title_nor_the_subject_of_a_reply(demo: &Demo) {
     for command in ["reply", "react", "edit"] {
         replicas.done("eve", &[command, title, &index.to_string(), "yes"]);
     }
-    assert!(!replicas.has_seen(title.as_bytes()));
+    let mistyped = "suprise party";
+    for words in [&["send", mistyped, "the cake"][..], &["history", mistyped], &["join", mistyped]] {
+        let refused = replicas.run("eve", words);
+        assert!(refused.code == 3 && refused.err.contains("no-such-room"), "{refused:?}");
+    }
+    assert!(!replicas.has_seen(b"prise party") && !replicas.has_seen(b"the cake"));
+    let unchanged = replicas.done("eve", &["edit", title, &index.to_string(), "yes"]).out;
+    assert!(unchanged.contains("already has this text"), "{unchanged}");
     let singles_it_out = |query: &ChatQuestion| matches!(query, ChatQuestion::Entries { before, limit, .. } if *before == Some(index + 1) && *limit < MAX_PAGE);
     assert_eq!(replicas.count_queries(singles_it_out), 0);
 }
@@ -142,11 +151,7 @@ fn exports_of_an_encrypted_room_stay_private(demo: &Demo) {
 
     assert_eq!(import(demo, &["saved", "--room", "lobby", "--public"])["readers"], "everyone");
     demo.done(&["chat", "export", "lobby", "-o", "public"]);
-    assert_eq!(import(demo, &["public", "--room", "copy", "--dry-run"])["readers"], "everyone");
-    assert_eq!(
-        import(demo, &["public", "--room", "copy", "--dry-run", "--invite-only"])["readers"],
-        "members"
-    );
+    assert_eq!(import(demo, &["public", "--room", "copy", "--dry-run"])["readers"], "members");
 }
 
 fn one_chat_of_a_telegram_account_is_imported(demo: &Demo) {
@@ -241,7 +246,7 @@ fn files_that_are_not_fully_understood_are_refused(demo: &Demo) {
 
 fn flags_and_direction_marks_survive_a_transcript(demo: &Demo) {
     let texts = ["\u{1f3f4}\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f} won", "נצחנו 3:1\u{200f}!"];
-    demo.done(&["chat", "create", "match"]);
+    demo.done(&["chat", "create", "match", "--public"]);
     for text in texts {
         demo.done(&["chat", "send", "match", text]);
     }

@@ -18,7 +18,7 @@ fn invite(demo: &Demo, more: &[&str]) -> String {
 fn a_link_admits_a_limited_number_of_people_until_it_is_revoked() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "eve", "ada"]);
-    demo.done(&["chat", "create", "attic", "--invite-only"]);
+    demo.done(&["chat", "create", "attic"]);
     let link = invite(&demo, &["--people", "1", "--label", "For the hut"]);
     assert!(link.starts_with("https://chat.example.org/#") && link.find('-') == Some(26 + 154), "{link}");
     // A link that is used up does not reveal its room.
@@ -50,7 +50,7 @@ fn a_link_admits_a_limited_number_of_people_until_it_is_revoked() {
         let commands = [
             vec!["chat", "leave", part],
             vec!["chat", "send", part, "hello"],
-            vec!["chat", "create", part],
+            vec!["chat", "create", part, "--public"],
             vec!["chat", "invite", "attic", part],
             vec!["chat", "register", part],
         ];

@@ -1,6 +1,8 @@
 //! Tests where the command-line client stores users' keys, and how it finds them again.
 
 use crate::PROGRAM;
+use outvote_operator::common::home_dir::HomeDir;
+use outvote_operator::common::identities::Identities;
 use outvote_testkit::{Demo, PATIENCE, Stage, cannot_be_done_here, until};
 use std::fs::{self, File};
 use std::path::Path;
@@ -39,11 +41,12 @@ fn keys_work_without_case_sensitive_names_or_locks_on_read_only_files() {
     let first = demo.json(&["chat", "register", "Ada"]);
     let stranger = demo.run(&["chat", "send", "lobby", "hm", "--as", "ada"]);
     assert!(stranger.code == 2 && stranger.err.contains("Available identities: Ada"), "{stranger:?}");
-    let second = demo.json(&["chat", "register", "ada"]);
-    let [one, other] = [&first, &second].map(|registered| registered["file"].as_str().unwrap());
-    assert!(!one.eq_ignore_ascii_case(other), "{one} {other}");
+    assert_eq!(demo.run(&["chat", "register", "ada"]).code, 3, "the name looks like Ada");
     assert_eq!(demo.json(&["chat", "register", "Ada"])["key"], first["key"]);
-    assert_eq!(demo.json(&["chat", "register", "ada"])["key"], second["key"]);
+    // Users from before rules version 11 can have such names.
+    let one = first["file"].as_str().unwrap();
+    let other = Identities::of(&HomeDir::new(demo.stage.path("demo"))).path("ada");
+    assert!(!other.ends_with("ada.key") && !other.ends_with("Ada.key"), "{other:?}");
     let reserved = demo.json(&["chat", "register", "con"]);
     assert!(reserved["file"].as_str().unwrap().ends_with("%63%6f%6e.key"), "{reserved}");
 
@@ -52,7 +55,7 @@ fn keys_work_without_case_sensitive_names_or_locks_on_read_only_files() {
     let key = demo.stage.path(one).canonicalize().unwrap();
     let held = File::open(&key).unwrap();
     held.lock().unwrap();
-    let mut sending = demo.command(&["chat", "create", "hut", "--as", "Ada"]);
+    let mut sending = demo.command(&["chat", "create", "hut", "--public", "--as", "Ada"]);
     let mut sending = sending.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
     let id = sending.id().to_string();
     until("the command waits for its lock", PATIENCE, || {

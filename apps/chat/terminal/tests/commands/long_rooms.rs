@@ -23,7 +23,7 @@ fn edits_and_reactions_reach_their_messages_across_pages() {
     let import = |range: std::ops::Range<usize>| {
         let log: String = range.map(|number| format!("[10:00] <ada> message {number}\n")).collect();
         fs::write(demo.stage.path("2026-12-14.log"), log).unwrap();
-        demo.done(&["chat", "import", "2026-12-14.log", "--room", "long", "--invite-only"]);
+        demo.done(&["chat", "import", "2026-12-14.log", "--room", "long"]);
     };
     let history =
         |limit: &str| demo.done(&["chat", "history", "long", "--limit", limit, "--output", "json"]).out;
@@ -47,15 +47,14 @@ fn edits_and_reactions_reach_their_messages_across_pages() {
 
     demo.done(&["chat", "export", "long", "-o", "saved"]);
     let saved = |name: &str| fs::read_to_string(demo.stage.path("saved").join(name)).unwrap();
-    assert!(saved("messages.txt") == demo.done(&["chat", "history", "long", "--limit", "1000000"]).out);
+    let text = saved("messages.txt");
+    assert!(text.contains(&format!("\n#{first} 10:00 ada: edited late\n")), "replies cite these numbers");
+    assert_eq!(text.lines().filter(|line| line.starts_with('#')).count(), COUNT);
     let json = saved("messages.json");
     assert!(json == format!("{:#}", parse(&json)) && parse(&json)["messages"][0]["text"] == "edited late");
 
-    // `show` skips the middle of a long room, and says so.
-    let quick = demo.done(&["chat", "show", "long", &first]).out;
-    assert!(quick.contains("edited late") && quick.contains("pass --all"), "{quick}");
-    let full = demo.json(&["chat", "show", "long", &first, "--all"]);
-    assert_eq!((&full["complete"], &full["reactions"]), (&true.into(), &messages[0]["reactions"]));
+    let shown = demo.json(&["chat", "show", "long", &first]);
+    assert_eq!([&shown["text"], &shown["reactions"]], [&messages[0]["text"], &messages[0]["reactions"]]);
 }
 
 // U17
@@ -82,7 +81,7 @@ fn a_conversation_that_was_confirmed_in_reverse_keeps_its_order_across_pages() {
         let others: Vec<_> = (0..400).map(|number| format!("message {round} {number}")).collect();
         let log: String = others.iter().map(|text| format!("[10:00] <ada> {text}\n")).collect();
         fs::write(demo.stage.path("2026-12-14.log"), log).unwrap();
-        demo.done(&["chat", "import", "2026-12-14.log", "--room", "long", "--invite-only"]);
+        demo.done(&["chat", "import", "2026-12-14.log", "--room", "long"]);
         expected.extend(others);
         let content = Blob::new(talk[at].clone()).unwrap();
         runtime.block_on(async {
@@ -109,6 +108,7 @@ fn a_conversation_that_was_confirmed_in_reverse_keeps_its_order_across_pages() {
         let texts: Vec<_> = messages.iter().map(|message| message["text"].as_str().unwrap()).collect();
         assert!(texts == expected, "{texts:?}");
         let [question, answer, thanks] = &messages[1200..1203] else { unreachable!() };
+        assert_eq!(question["written_us"], 1, "it was confirmed long after its writing");
         assert_eq!([&answer["reply"], &thanks["reply"]], [&question["index"], &answer["index"]]);
     }
 }

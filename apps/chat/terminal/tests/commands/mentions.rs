@@ -36,7 +36,7 @@ fn the_words_after_a_mention_in_an_encrypted_room_never_reach_the_replicas() {
         assert_eq!(last_mentioned(&replicas), mentioned, "{text}");
     }
     // In a public room, a message can also mention a user who is not a member.
-    replicas.done("ben", &["create", "porch"]);
+    replicas.done("ben", &["create", "porch", "--public"]);
     replicas.done("ben", &["send", "porch", "@ada swordfish"]);
     assert_eq!(last_mentioned(&replicas), [ada]);
     assert!(replicas.has_seen(b"swordfish"));

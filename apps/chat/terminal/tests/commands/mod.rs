@@ -26,6 +26,7 @@ mod night;
 mod parsers;
 mod picture_formats;
 mod pictures;
+mod recovery_codes;
 mod rooms;
 mod sealed;
 mod sending;

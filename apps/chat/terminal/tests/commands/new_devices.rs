@@ -164,7 +164,7 @@ fn a_hidden_notebook_confirms_nothing(scene: &Scene<'_>, ada: PublicKey, spy: Pu
 fn only_a_room_that_no_device_has_verified_needs_to_be_accepted(scene: &Scene<'_>) {
     let replicas = &scene.replicas;
     for room in ["attic", "cellar", "garden"] {
-        replicas.done("ben", &["create", room, "--invite-only"]);
+        replicas.done("ben", &["create", room]);
     }
     let link = replicas.json("ben", &["invite", "garden", "--page", "https://chat.example.org"]);
     scene.catch_up();

@@ -12,8 +12,8 @@ use std::process::Stdio;
 fn friends() -> Demo {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["eve", "ben", "ada"]);
-    demo.done(&["chat", "create", "kitchen"]);
-    demo.done(&["chat", "create", "plans", "--invite-only"]);
+    demo.done(&["chat", "create", "kitchen", "--public"]);
+    demo.done(&["chat", "create", "plans"]);
     demo.done(&["chat", "invite", "plans", "ben"]);
     for room in ["kitchen", "plans"] {
         demo.done(&["chat", "send", room, "by day", "--as", "ben"]);
@@ -74,6 +74,9 @@ fn a_nights_conversation_is_shown_at_once_and_confirmed_once_and_in_order_withou
     assert_eq!(read(&demo, "eve", "kitchen"), [["ben: by day"], ["ada: anybody?"]]);
     let printed = demo.done(&["chat", "history", "kitchen", "--as", "ben"]).out;
     assert!(printed.contains("ada: anybody?") && printed.ends_with("(not confirmed yet)\n"), "{printed}");
+    demo.done(&["chat", "export", "kitchen", "-o", "saved", "--as", "ben"]);
+    let saved = std::fs::read_to_string(demo.stage.path("saved/messages.txt")).unwrap();
+    assert!(saved.ends_with("ada: anybody?\n  ~ (not confirmed yet)\n"), "{saved}");
 
     wake();
     // Neither author runs a command until Cy has seen the night confirmed.

@@ -30,8 +30,8 @@ fn rooms_can_be_listed_joined_left_and_paged_backwards() {
     let none = demo.done(&["chat", "rooms"]);
     assert!(none.out.contains("outvote chat create"), "{none:?}");
     demo.register(&["ben", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
-    demo.done(&["chat", "create", "attic", "--invite-only"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
+    demo.done(&["chat", "create", "attic"]);
     opened_twice(&demo);
     for text in ["one", "two", "three", "four", "five"] {
         demo.done(&["chat", "send", "lobby", text]);
@@ -47,8 +47,10 @@ fn rooms_can_be_listed_joined_left_and_paged_backwards() {
 /// does not count as one's own.
 fn opened_twice(demo: &Demo) {
     demo.done(&["chat", "register", "ada"]);
-    assert!(demo.done(&["chat", "create", "lobby"]).out.contains("already exists, and you own it"));
-    for other in [&["lobby", "--as", "ben"][..], &["attic"], &["lobby", "--invite-only"]] {
+    assert!(
+        demo.done(&["chat", "create", "lobby", "--public"]).out.contains("already exists, and you own it")
+    );
+    for other in [&["lobby", "--public", "--as", "ben"][..], &["attic", "--public"], &["lobby"]] {
         let refused = demo.run(&[&["chat", "create"], other].concat());
         assert!(refused.code == 3 && refused.err.contains("room-exists"), "{refused:?}");
     }
@@ -152,7 +154,7 @@ fn a_private_room_is_visible_only_to_members(demo: &Demo) {
 fn a_room_is_renamed_part_by_part_and_listed_with_its_title() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "ada"]);
-    demo.done(&["chat", "create", "attic", "--invite-only"]);
+    demo.done(&["chat", "create", "attic"]);
     let shown = || room(&demo, "attic", "ada").unwrap()["shown"].clone();
     demo.done(&["chat", "rename", "attic", "Thursday climbing", "--colour", "green"]);
     until_is(&json!({"title": "Thursday climbing", "sign": "", "hue": 152}), shown);
@@ -174,8 +176,8 @@ fn a_room_is_renamed_part_by_part_and_listed_with_its_title() {
 fn a_public_room_never_catches_a_message_for_an_encrypted_room_with_a_similar_title() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["eve", "ada"]);
-    demo.done(&["chat", "create", "surprise party", "--invite-only"]);
-    demo.done(&["chat", "create", "Surprise party", "--as", "eve"]);
+    demo.done(&["chat", "create", "surprise party"]);
+    demo.done(&["chat", "create", "Surprise party", "--public", "--as", "eve"]);
     let refuse_similar_names = || {
         for typed in ["Surprise party", "surprise-party", "surpris\u{435} party"] {
             let refused = demo.run(&["chat", "send", typed, "the cake"]);

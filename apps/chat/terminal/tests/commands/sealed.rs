@@ -172,7 +172,7 @@ fn opens(path: &Path, stored: &[u8]) -> bool {
 fn every_feature_works_in_an_encrypted_room_and_no_replica_stores_plaintext() {
     let friends = Friends::new(&["ada", "ben", "cy"]);
     friends.sends("ada", "lobby", "for-everybody");
-    friends.done("ada", &["create", "birthday-plot", "--invite-only"]);
+    friends.done("ada", &["create", "birthday-plot"]);
     friends.sends("ada", "birthday-plot", "before-ben");
     friends.done("ada", &["invite", "birthday-plot", "ben"]);
     let first = friends.sends("ben", "birthday-plot", "first-wording @ada");
@@ -254,7 +254,7 @@ fn a_room_is_exported_and_imported(friends: &Friends, all: &[&str]) {
     assert_eq!((Content::as_text(&opened.content), opened.device.0), (all[0].into(), bytes(&first["key"])));
     assert!(path(&format!("kept/receipts/{}.json", first["index"])).exists());
 
-    friends.done("ada", &["create", "second-copy", "--invite-only"]);
+    friends.done("ada", &["create", "second-copy"]);
     for _ in 0..2 {
         friends.0.done(&["chat", "import", "kept", "--room", "second-copy", "--yes", "--as", "ada"]);
         friends.reads("ada", "second-copy", all, None);
@@ -270,7 +270,7 @@ fn a_room_is_exported_and_imported(friends: &Friends, all: &[&str]) {
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 fn a_removed_member_reads_no_later_message_even_if_it_was_queued_earlier() {
     let friends = Friends::new(&["ada", "ben", "cy", "dan"]);
-    friends.done("ada", &["create", "attic", "--invite-only"]);
+    friends.done("ada", &["create", "attic"]);
     for name in ["ben", "cy"] {
         friends.done("ada", &["invite", "attic", name]);
     }
@@ -342,21 +342,21 @@ fn a_lie_stops_writing_and_the_members_continue_in_a_new_room(friends: &Friends,
 /// A stranger who guesses a title receives no message that is meant for the room with that title.
 fn a_duplicate_title_diverts_no_message(friends: &Friends) {
     for (owner, title) in [("dan", "family"), ("ada", "family")] {
-        friends.done(owner, &["create", title, "--invite-only"]);
+        friends.done(owner, &["create", title]);
         friends.done(owner, &["invite", title, "cy"]);
         friends.done("cy", &["rooms"]);
     }
     let asked = friends.run("cy", &["send", "family", "for my sister"]);
     assert!(asked.code == 2 && asked.err.matches("family~").count() == 2, "{asked:?}");
-    friends.done("ben", &["create", "family"]);
+    friends.done("ben", &["create", "family", "--public"]);
     friends.sends("ada", "family", "for us");
     friends.sends("ada", "family~open", "for all");
     friends.reads("ben", "family", &["for all"], None);
 
     // That also holds for a message that was typed before this device knew the title.
-    friends.done("ada", &["create", "cellar", "--invite-only"]);
+    friends.done("ada", &["create", "cellar"]);
     friends.done("ada", &["invite", "cellar", "cy"]);
-    friends.done("ben", &["create", "cellar"]);
+    friends.done("ben", &["create", "cellar", "--public"]);
     friends.send_while_offline("cy", "cellar", &["below the stairs"]);
     let pushed = until("an outcome", PATIENCE, || {
         Some(friends.run("cy", &["send"])).filter(|pushed| !pushed.err.contains("still pending"))
@@ -493,7 +493,7 @@ fn a_recovery_code_restores_a_year_old_message() {
     all_reach_each_other(&stage, "net");
     then(ada, &["register", "ada"]);
     then(ben, &["register", "ben"]);
-    then(ada, &["create", "attic", "--invite-only"]);
+    then(ada, &["create", "attic"]);
     then(ada, &["send", "attic", "before the code"]);
     let code: Value = serde_json::from_str(&then(ada, &["devices", "code", "--output", "json"]).out).unwrap();
     then(ada, &["invite", "attic", "ben"]);

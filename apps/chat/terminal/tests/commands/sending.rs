@@ -46,7 +46,7 @@ fn pids(demo: &Demo, ids: [usize; 2]) -> [u32; 2] {
 fn messages_sent_during_an_outage_arrive_in_order_even_if_their_commands_were_killed() {
     let mut demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     let idle = demo.run(&["chat", "send"]);
     assert!(idle.code == 2 && idle.err.contains("no pending messages"), "{idle:?}");
     let stopped = pids(&demo, [1, 2]);
@@ -86,7 +86,7 @@ fn messages_sent_during_an_outage_arrive_in_order_even_if_their_commands_were_ki
 fn a_command_that_is_killed_at_any_moment_posts_nothing_twice() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    let whole = time_of(|| demo.done(&["chat", "create", "lobby"]));
+    let whole = time_of(|| demo.done(&["chat", "create", "lobby", "--public"]));
     let texts: Vec<String> = (0..12).map(|number| format!("number {number}")).collect();
     for (text, number) in texts.iter().zip(0..) {
         let mut command = begin(&demo, &["chat", "send", "lobby", text]);
@@ -113,7 +113,7 @@ fn a_command_that_is_killed_at_any_moment_posts_nothing_twice() {
 fn concurrent_messages_from_two_copies_of_a_directory_are_all_posted() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     fs::create_dir(demo.stage.path("copy")).unwrap();
     fs::copy(demo.stage.path("demo/committee.toml"), demo.stage.path("copy/committee.toml")).unwrap();
     copy_all(&demo.stage.path("demo/client"), &demo.stage.path("copy/client"));

@@ -3,8 +3,17 @@
 use crate::PROGRAM;
 use outvote::protocol::{Blob, Operation};
 use outvote::{Client, CommitteeFile, KeyPair};
-use outvote_testkit::{PATIENCE, Running, Stage, chat_goes_on, free_ports, until_async};
+use outvote_chat_client::ChatClient;
+use outvote_testkit::{
+    PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, free_ports, until_async,
+};
 use std::sync::Arc;
+use tokio::runtime::Runtime;
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use tokio::time::timeout;
+
+/// A part of the reason for a request that the replicas hold back.
+const BUSY: &str = "tell this key to wait";
 
 /// Sends ever smaller junk until none fits. The returned client keeps sending its last request, and
 /// so takes whatever part of the budget comes back.
@@ -41,7 +50,7 @@ fn a_stranger_delays_neither_an_operator_nor_the_answer_to_a_link_that_has_ended
 
     let file =
         CommitteeFile::parse(&std::fs::read_to_string(stage.path("net/committee.toml")).unwrap()).unwrap();
-    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let runtime = Runtime::new().unwrap();
     let _stranger = runtime.block_on(use_up_budget(&file));
 
     let operator = chat(1, &["register", "ben"]);
@@ -52,6 +61,8 @@ fn a_stranger_delays_neither_an_operator_nor_the_answer_to_a_link_that_has_ended
         assert!(late.code == 3 && late.err.contains("was withdrawn"), "{late:?}");
     }
 
+    ordinary_use_never_has_to_wait(&stage, &runtime, [&homes[0], &homes[1]]);
+
     // Ada invites Cy, and then bans him. His first rejection makes the replicas look him up again.
     assert_eq!(chat(0, &["register", "cy"]).code, 0);
     let ban = chat(0, &["ban", "lobby", "cy", "--as", "ada"]);
@@ -60,5 +71,66 @@ fn a_stranger_delays_neither_an_operator_nor_the_answer_to_a_link_that_has_ended
     let waiting =
         (0..4).map(|_| chat(0, &["send", "lobby", &text, "--as", "cy"])).find(|sent| sent.code != 3);
     let waiting = waiting.expect("a banned user has to wait");
-    assert!(waiting.code == 4 && waiting.err.contains("tell this key to wait"), "{waiting:?}");
+    assert!(waiting.code == 4 && waiting.err.contains(BUSY), "{waiting:?}");
+    // A bot has no deadline, so it gets a notice instead.
+    let (cy, mut notices) = open(&stage, &runtime, &homes[0], "cy");
+    let notice = runtime.block_on(async {
+        timeout(PATIENCE, async {
+            tokio::select! {
+                sent = cy.send("lobby", "hello") => panic!("the message has not waited: {sent:?}"),
+                notice = notices.recv() => notice.unwrap(),
+            }
+        })
+        .await
+    });
+    assert!(notice.unwrap().contains(BUSY));
+}
+
+/// Opens a user's client, and returns it with the notices about requests that have to wait.
+fn open(stage: &Stage, runtime: &Runtime, home: &str, name: &str) -> (ChatClient, UnboundedReceiver<String>) {
+    let client = runtime.block_on(ChatClient::open(stage.path(home), name)).unwrap();
+    let (sender, notices) = unbounded_channel();
+    client.on_notice(move |notice| {
+        if notice.to_string().contains(BUSY) {
+            let _ = sender.send(notice.to_string());
+        }
+    });
+    (client, notices)
+}
+
+/// P17: the strangers' budget is used up meanwhile, so a request that counted against it would wait.
+fn ordinary_use_never_has_to_wait(stage: &Stage, runtime: &Runtime, [adas_home, bens_home]: [&str; 2]) {
+    let as_ada = |words: &[&str]| {
+        let done = stage.done(&[&["chat"], words, &["--home", adas_home]].concat());
+        assert!(!done.err.contains(BUSY), "{done:?}");
+    };
+    let log: String = (0..2000).map(|number| format!("[10:00] <oak> message {number}\n")).collect();
+    std::fs::write(stage.path("2026-12-14.log"), log).unwrap();
+    as_ada(&["import", "2026-12-14.log", "--room", "talk"]);
+    as_ada(&["invite", "talk", "ben"]);
+    for number in 0..10 {
+        as_ada(&["create", &format!("room {number}")]);
+    }
+    all_reach_each_other(stage, adas_home);
+    let users = [(adas_home, "ada"), (bens_home, "ben")].map(|(home, name)| open(stage, runtime, home, name));
+    let talk = async |client: &ChatClient| {
+        for number in 0..20 {
+            let index = client.send("talk", format!("message {number}")).await.unwrap();
+            client.mark_read("talk", index).await.unwrap();
+        }
+        for room in client.rooms().await.unwrap() {
+            client.history(&room.id, 100).await.unwrap();
+        }
+    };
+    runtime
+        .block_on(async {
+            timeout(PATIENCE, async { tokio::join!(talk(&users[0].0), talk(&users[1].0)) }).await
+        })
+        .unwrap();
+    assert!(users.iter().all(|(_, notices)| notices.is_empty()));
+    // A replica lists every budget of which three quarters are used.
+    for replica in all_reach_each_other(stage, adas_home) {
+        let budgets = replica["used_up_budgets"].as_array().cloned().unwrap_or_default();
+        assert!(budgets.iter().all(|budget| budget.to_string().contains("strangers")), "{budgets:?}");
+    }
 }

@@ -54,7 +54,7 @@ impl Tail {
 fn demo_with_a_lobby() -> Demo {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     demo
 }
 
@@ -148,7 +148,7 @@ fn tail_escapes_its_output_and_exits_when_the_pipe_closes_or_access_is_lost() {
     assert_eq!(ended.code(), Some(0));
 
     // A user who is removed from a room gets an error, instead of waiting forever.
-    demo.done(&["chat", "create", "private", "--invite-only"]);
+    demo.done(&["chat", "create", "private"]);
     let stranger = demo.run(&["chat", "tail", "private", "--as", "ben"]);
     assert_eq!(stranger.code, 3, "{stranger:?}");
     demo.done(&["chat", "invite", "private", "ben"]);
@@ -193,7 +193,7 @@ fn an_import_that_waits_for_a_quorum_stops_on_ctrl_c_and_resumes_when_run_again(
     let pids = [1, 2].map(|id: usize| u32::try_from(all[id]["pid"].as_u64().unwrap()).unwrap());
     let log: Vec<String> = (0..MESSAGES).map(|number| format!("[00:00] <ada> number {number}\n")).collect();
     fs::write(demo.stage.path("long.log"), log.concat()).unwrap();
-    let import = ["chat", "import", "long.log", "--room", "lobby", "--envelope", "1"];
+    let import = ["chat", "import", "long.log", "--room", "lobby", "--public", "--envelope", "1"];
     let mut first = demo.command(&[&import[..], &["--in-flight", "1"]].concat());
     let stderr_path = demo.stage.path("import.err");
     let first = first.stdout(Stdio::null()).stderr(File::create(&stderr_path).unwrap()).spawn();
@@ -226,7 +226,7 @@ fn a_tail_that_starts_with_many_pages_misses_no_message_sent_meanwhile() {
     let demo = Demo::start(PROGRAM, &[]);
     let log: Vec<String> = (0..MESSAGES).map(|number| format!("[00:00] <ada> number {number}\n")).collect();
     fs::write(demo.stage.path("long.log"), log.concat()).unwrap();
-    let mut import = demo.command(&["chat", "import", "long.log", "--room", "lobby"]);
+    let mut import = demo.command(&["chat", "import", "long.log", "--room", "lobby", "--public"]);
     let mut import = KillOnDrop(import.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
     until("half of it stands", IMPORT_PATIENCE, || {
         demo.json(&["chat", "rooms"])["rooms"][0]["next_index"].as_u64().filter(|next| *next >= MESSAGES / 2)

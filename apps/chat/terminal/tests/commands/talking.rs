@@ -69,7 +69,7 @@ fn users_reply_edit_report_and_are_muted() {
     // A direct message room does not have to be created first.
     demo.done(&["chat", "send", "@ben", "are you there?"]);
     assert_eq!(messages(&demo, "@ada", "ben")[0]["text"], "are you there?");
-    demo.done(&["chat", "create", "plans"]);
+    demo.done(&["chat", "create", "plans", "--public"]);
     demo.done(&["chat", "join", "plans", "--as", "ben"]);
     demo.done(&["chat", "role", "plans", "ben", "moderator"]);
     demo.done(&["chat", "send", "plans", "@ben buy watches", "--as", "eve"]);
@@ -135,13 +135,15 @@ fn all_about(demo: &Demo, number: &str) {
 
 /// Users with look-alike names are distinguished, also when they are mentioned.
 fn alike(demo: &Demo) {
-    demo.done(&["chat", "register", "b\u{435}n"]);
-    demo.done(&["chat", "join", "plans", "--as", "b\u{435}n"]);
+    let refused = demo.run(&["chat", "register", "b\u{435}n"]);
+    assert!(refused.code == 3 && refused.err.contains("link this device"), "{refused:?}");
+    demo.done(&["chat", "register", "b\u{e9}n"]);
+    demo.done(&["chat", "join", "plans", "--as", "b\u{e9}n"]);
     let members = demo.done(&["chat", "members", "plans"]).out;
     let called = |name: &str| members.lines().find(|line| line.starts_with(&format!("{name} \u{b7} ")));
     assert!(called("ben").is_some(), "{members}");
-    let shown = called("b\u{435}n").unwrap().split("  ").next().unwrap();
-    let wrong = demo.run(&["chat", "remove", "plans", &shown.replace('\u{435}', "e"), "--as", "ada"]);
+    let shown = called("b\u{e9}n").unwrap().split("  ").next().unwrap();
+    let wrong = demo.run(&["chat", "remove", "plans", &shown.replace('\u{e9}', "e"), "--as", "ada"]);
     assert!(wrong.code == 2 && wrong.err.contains("does not match that user's key"), "{wrong:?}");
     // A stranger may choose a name that looks like another user's tagged name, or a room name that
     // looks like `@NAME`.
@@ -149,7 +151,7 @@ fn alike(demo: &Demo) {
     for stranger in [bens, "@ben"] {
         demo.done(&["chat", "register", stranger]);
     }
-    demo.done(&["chat", "create", "@ben"]);
+    demo.done(&["chat", "create", "@ben", "--public"]);
     demo.done(&["chat", "register", "ada"]);
     let rooms = demo.done(&["chat", "rooms"]).out;
     assert!(rooms.contains("@ben (room)  (public") && !rooms.contains("@ben  (public"), "{rooms}");
@@ -163,7 +165,7 @@ fn alike(demo: &Demo) {
         members.lines().find(|line| line.starts_with(name)).unwrap().rsplit("  ").next().unwrap()
     });
     assert!(named.as_array().unwrap().len() == 2 && keys.iter().all(|key| named.to_string().contains(key)));
-    demo.done(&["chat", "create", "team", "--invite-only"]);
+    demo.done(&["chat", "create", "team"]);
     for named in ["@ben", bens] {
         demo.done(&["chat", "invite", "team", named]);
         demo.done(&["chat", "leave", "team", "--yes", "--as", "ben"]);
@@ -204,9 +206,9 @@ fn a_room_is_exported_and_imported_into_a_private_one() {
     assert!(again.code == 2 && again.err.contains("already exists"), "{again:?}");
     let receipt = ["receipt", "verify", "kept/receipts/1.json", "--committee", "demo/committee.toml"];
     assert_eq!(demo.stage.json(&receipt)["message"]["text"], "two\nlines");
-    assert_eq!(fs::read_dir(demo.stage.path("kept/files")).unwrap().count(), 1);
+    assert_eq!(fs::read(demo.stage.path("kept/files/2-cat.gif")).unwrap(), GIF);
 
-    let made = demo.json(&["chat", "create", "attic", "--invite-only"]);
+    let made = demo.json(&["chat", "create", "attic"]);
     let stranger =
         demo.run(&["chat", "import", "kept", "--room", made["room_id"].as_str().unwrap(), "--as", "ben"]);
     assert!(stranger.code != 0, "{stranger:?}");
@@ -246,7 +248,7 @@ fn a_room_is_exported_and_imported_into_a_private_one() {
 #[ignore = "slow"]
 fn a_member_is_mentioned_in_any_case_without_spaces_and_by_an_edit() {
     let demo = demo_of(&["Olga", "\u{7530}\u{4e2d}", "ada"]);
-    demo.done(&["chat", "create", "hut", "--invite-only"]);
+    demo.done(&["chat", "create", "hut"]);
     for name in ["Olga", "\u{7530}\u{4e2d}"] {
         demo.done(&["chat", "invite", "hut", name]);
     }
@@ -284,8 +286,8 @@ fn deleting_an_imported_message_deletes_its_file() {
     fs::write(demo.stage.path("cat.gif"), GIF).unwrap();
     demo.done(&["chat", "send", "lobby", "--file", "cat.gif"]);
     demo.done(&["chat", "export", "lobby", "-o", "kept"]);
-    demo.done(&["chat", "create", "porch"]);
-    demo.done(&["chat", "import", "kept", "--room", "porch"]);
+    demo.done(&["chat", "create", "porch", "--public"]);
+    demo.done(&["chat", "import", "kept", "--room", "porch", "--public"]);
     let message = &messages(&demo, "porch", "ada")[0];
     let author = PublicKey(hex::decode(message["key"].as_str().unwrap()).unwrap().try_into().unwrap());
     let query = ChatQuestion::File { room: "porch".into(), author, file: Digest::of(GIF), from: 0 };

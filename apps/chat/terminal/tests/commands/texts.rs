@@ -21,7 +21,7 @@ fn piped(demo: &Demo, arguments: &[&str], input: &[u8]) -> Ended {
 fn texts_that_look_like_options_come_from_a_pipe_or_span_lines_are_sent_unchanged() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "ada"]);
-    demo.done(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "create", "lobby", "--public"]);
     let mut posted = Vec::new();
     let say = |more: &[&str]| {
         let done = demo.stage.run(&[&["chat", "send", "--home", "demo"], more].concat());
@@ -81,8 +81,8 @@ fn names_are_equal_in_all_unicode_normal_forms() {
     demo.done(&["chat", "register", apart]);
     assert_eq!(demo.json(&["chat", "register", composed])["name"], composed);
     demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "Cafe\u{301}", "--as", composed]);
-    demo.done(&["chat", "create", "attic", "--invite-only"]);
+    demo.done(&["chat", "create", "Cafe\u{301}", "--public", "--as", composed]);
+    demo.done(&["chat", "create", "attic"]);
     demo.done(&["chat", "invite", "attic", apart]);
     demo.done(&["chat", "send", "Caf\u{e9}", "one", "--as", apart]);
     demo.done(&["chat", "send", "Cafe\u{301}", "two", "--as", composed]);

@@ -6,8 +6,8 @@ use outvote_testkit::{Demo, PATIENCE, Terminal, history, is_last, kill, until, u
 fn demo_with_a_lobby() -> Demo {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "ada"]);
-    demo.done(&["chat", "create", "lobby", "--as", "ben"]);
-    demo.done(&["chat", "create", "kitchen", "--as", "ben"]);
+    demo.done(&["chat", "create", "lobby", "--public", "--as", "ben"]);
+    demo.done(&["chat", "create", "kitchen", "--public", "--as", "ben"]);
     demo
 }
 
@@ -305,7 +305,10 @@ fn a_rejected_message_shows_the_reason_and_a_zero_size_terminal_can_be_resized()
     let mut demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "ada"]);
     the_lobby_is_there_from_the_beginning(&mut demo);
-    let mut terminal = tui(&demo, None, &["--as", "ada", "--room", "nowhere"]);
+    demo.done(&["chat", "create", "quiet", "--public", "--as", "ben"]);
+    demo.done(&["chat", "join", "quiet", "--as", "ada"]);
+    demo.done(&["chat", "mute", "quiet", "ada", "--as", "ben"]);
+    let mut terminal = tui(&demo, None, &["--as", "ada", "--room", "quiet"]);
     until("it takes the screen", PATIENCE, || terminal.is_taken().then_some(()));
     assert!(terminal.is_running());
     terminal.resize(20, 100);
@@ -336,7 +339,7 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
     let demo = demo_with_a_lobby();
     demo.done(&["chat", "join", "kitchen", "--as", "ada"]);
     assert_eq!(demo.json(&["chat", "notify", "kitchen", "--as", "ada"])["level"], "always");
-    demo.done(&["chat", "create", "shed", "--as", "ben"]);
+    demo.done(&["chat", "create", "shed", "--public", "--as", "ben"]);
     assert_eq!(
         demo.json(&["chat", "notify", "shed", "--as", "ada"])["level"],
         "mentions",
@@ -369,7 +372,7 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
 #[cfg_attr(not(windows), ignore = "slow")]
 fn a_draft_from_an_encrypted_room_never_goes_to_another_room() {
     let demo = demo_with_a_lobby();
-    demo.done(&["chat", "create", "attic", "--invite-only", "--as", "ben"]);
+    demo.done(&["chat", "create", "attic", "--as", "ben"]);
     demo.done(&["chat", "invite", "attic", "ada", "--as", "ben"]);
     let terminal = tui(&demo, Some((30, 140)), &["--as", "ada", "--room", "attic"]);
     terminal.until_shown("attic ─ end-to-end encrypted");
@@ -394,7 +397,7 @@ fn only_new_messages_are_unread(demo: &Demo, mut terminal: Terminal) {
     terminal.signal("TERM");
     assert_eq!(terminal.ended(), Some(0));
     let ben = |arguments: &[&str]| demo.json(&[&["chat"], arguments, &["--as", "ben"]].concat());
-    ben(&["create", "cellar", "--invite-only"]);
+    ben(&["create", "cellar"]);
     ben(&["send", "cellar", "before the invitation"]);
     ben(&["invite", "cellar", "ada"]);
     let index = ben(&["send", "cellar", "welcome"])["index"].to_string();

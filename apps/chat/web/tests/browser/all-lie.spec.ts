@@ -45,7 +45,7 @@ test('all replicas together cannot write in a member’s name, or pass a strange
 
   await test.step('a false name is replaced by the verified one, and stops the room', async () => {
     replicas.lie((_, response) => replaced(response, author('ben', ben.key), author('cyd', ben.key)));
-    await ben.chat('create', 'Plans', '--invite-only');
+    await ben.chat('create', 'Plans');
     await ben.chat('invite', 'Plans', 'cyd');
     await ben.chat('invite', 'Plans', 'Vera');
     await cyd.chat('send', 'Plans', 'from the other member');
@@ -125,7 +125,7 @@ test('all replicas together cannot read a room: members make its keys and encryp
           )
         : undefined;
     });
-    await dan.chat('create', 'Cellar', '--invite-only');
+    await dan.chat('create', 'Cellar');
     await dan.chat('invite', 'Cellar', 'eli');
     await dan.chat('invite', 'Cellar', 'Wanda');
     await row(page, 'Private room').click();

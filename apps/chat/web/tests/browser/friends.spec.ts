@@ -497,7 +497,7 @@ test('reading a thousand messages on two devices adds no block', async () => {
   await Promise.all([openRoom(mia, encrypted), tom.context().close(), phone.evaluate(() => (location.hash = ''))]);
   const log = test.info().outputPath('log.txt');
   await writeFile(log, Array.from({ length: 1_000 }, (_, at) => `[2024-01-01 12:00:00] <kim> line ${at}\n`).join(''));
-  await ada('import', log, '--room', 'lobby', '--yes');
+  await ada('import', log, '--room', 'lobby', '--public', '--yes');
   for (const device of [mia, phone]) {
     await expect(row(device, 'Lobby')).toContainText('line 999');
     await expect(row(device, 'Lobby').locator('.count')).toBeVisible();

@@ -79,7 +79,7 @@ async function photo({ site, mira, noor }: World): Promise<void> {
 }
 
 async function album({ site, mira, noor, ada }: World): Promise<void> {
-  await ada('create', 'Trip');
+  await ada('create', 'Trip', '--public');
   for (const page of [mira, noor]) {
     await page.setViewportSize({ width: 390, height: 664 });
     await openRoom(page, 'Trip');
@@ -351,7 +351,7 @@ async function sharing({ mira, noor }: World): Promise<void> {
 }
 
 async function refusals({ site, noor, ada }: World): Promise<void> {
-  await ada('create', 'Quiet');
+  await ada('create', 'Quiet', '--public');
   await openRoom(noor, 'Quiet');
   await post(noor, 'hello');
   await noor.locator('input[type=file]').evaluate((input: HTMLInputElement) => {

@@ -49,10 +49,10 @@ test('a recovered browser writes only in rooms that were confirmed, and reports 
     JSON.parse(await demo.run('chat', ...words, '--as', name, '--home', demo.home, '--output', 'json')) as Record<string, string>;
   const { key = '' } = await chat('ada', 'register', 'ada');
   await chat('ben', 'register', 'ben');
-  await chat('ada', 'create', 'Plans', '--invite-only');
+  await chat('ada', 'create', 'Plans');
   await chat('ada', 'invite', 'Plans', 'ben');
   const { code = '' } = await chat('ada', 'devices', 'code');
-  await chat('ben', 'create', 'Attic', '--invite-only');
+  await chat('ben', 'create', 'Attic');
   await chat('ben', 'invite', 'Attic', 'ada');
 
   const page = await (await browser.newContext()).newPage();

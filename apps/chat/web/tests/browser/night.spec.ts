@@ -213,7 +213,7 @@ test('a night keeps its order and nothing is lost, doubled or revived, in Chromi
 }) => {
   const { cluster, gateways, browsers } = world;
   await ada(cluster, 'register', 'Ada');
-  await ada(cluster, 'create', 'plans', '--invite-only');
+  await ada(cluster, 'create', 'plans');
   await test.step('in an encrypted room with an old key', async () => {
     await enter(world, 'plans', true);
     await ageKey(world);

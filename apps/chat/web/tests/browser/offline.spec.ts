@@ -69,7 +69,7 @@ async function firstVisit(world: World): Promise<void> {
   await press(page, /^Back to the room$/);
   await noor('send', 'lobby', 'the gate opens with sesame');
   for (const room of ['Climbing', 'Attic']) {
-    await noor('create', room, '--invite-only');
+    await noor('create', room);
     await noor('invite', room, 'Mira');
     await noor('send', room, `welcome to ${room}`);
   }

@@ -54,7 +54,7 @@ async function subscribe(chat: HttpsChat, service: PushService): Promise<World> 
   await page.reload();
   const worker = await installed;
   await expect.poll(() => page.evaluate(() => navigator.serviceWorker.controller?.scriptURL)).toBe(worker.url());
-  await noor('create', 'Climbing', '--invite-only');
+  await noor('create', 'Climbing');
   await noor('invite', 'Climbing', 'Mira');
   await expect(page.locator('.room-row', { hasText: 'Climbing' })).toBeAttached();
   await page.close();

@@ -286,7 +286,7 @@ test('the command-line client and the web app read each other’s encrypted mess
   });
 
   await test.step('the page reads history that is shared later, and continues without another owner', async () => {
-    await chat('create', 'Boat', '--invite-only');
+    await chat('create', 'Boat');
     await chat('send', 'Boat', 'before Tove');
     await chat('invite', 'Boat', 'Tove');
     await chat('role', 'Boat', 'Tove', 'owner');

@@ -67,7 +67,7 @@ async function measure(signal: Signal, role: 'leader' | 'follower'): Promise<num
       await run('send', 'lobby', 'next, please');
       await cluster.startReplica(cluster.home(leader));
     }
-    await run('create', ROOM, '--invite-only');
+    await run('create', ROOM);
     const [link = ''] = (await run('invite', ROOM)).split('\n');
     const { hash } = new URL(link);
     const [mira, ola] = [await join(chat, `${ADA}/${hash}`, 'Mira'), await join(chat, `${BEN}/${hash}`, 'Ola')];

@@ -45,7 +45,7 @@ async function fill(demo: Demo, page: Page): Promise<void> {
   const log = Array.from({ length: MESSAGES }, (_, at) => `[${dayOf(at)} 12:00:00] <guest${at % 5}> ${textOf(at)}\n`);
   await writeFile(file, log.join(''));
   await chat('register', 'importer');
-  await chat('create', ROOM, '--invite-only');
+  await chat('create', ROOM);
   await openPage(page, /http\S*#\S*/.exec(await chat('invite', ROOM, '--history'))?.[0] ?? '');
   await register(page, 'ada');
   await page.getByText('End-to-end encrypted').waitFor();

@@ -40,7 +40,7 @@ function longestBusyMs(trace: Buffer): number {
 async function fill(demo: Demo, page: Page, word: string, count: number): Promise<void> {
   const file = `${demo.home}.${word}.log`;
   await writeFile(file, Array.from({ length: count }, (_, at) => `[12:00] <guest${at % 5}> ${word} ${at}\n`).join(''));
-  await demo.run('chat', 'import', file, '--room', ROOM, '--yes', '--date', '2020-01-01', '--home', demo.home);
+  await demo.run('chat', 'import', file, '--room', ROOM, '--public', '--yes', '--date', '2020-01-01', '--home', demo.home);
   await lines(page, `${word} ${count - 1}`).waitFor({ timeout: 300_000 });
 }
 

@@ -13,7 +13,6 @@ use std::process::Command;
 
 const HOME: &str = "net/replica-0";
 const SAVE: &str = "backup backup --home net/replica-0";
-const SETTING: &str = "config/backup-without-client-keys";
 
 /// Starts a chat on one replica, and backs it up with two files. Also returns its HTTP port.
 fn backed_up_chat() -> (Stage, Running, u16) {
@@ -26,13 +25,6 @@ fn backed_up_chat() -> (Stage, Running, u16) {
         fs::write(stage.path(name), name.repeat(60_000)).unwrap();
         json(&stage, &format!("chat send lobby {name} --file {name} --home {HOME}"));
     }
-    assert!(stage.done(&words(SAVE)).out.contains("It leaves out client/"));
-    assert!(!generation(&stage).join("client").exists(), "a new replica's backup opens no encrypted room");
-    assert_eq!(json(&stage, &format!("{SAVE} --with-client-keys"))["without_client_keys"], false);
-    assert_eq!(json(&stage, SAVE)["without_client_keys"], true, "an option applies to one backup");
-    assert!(generation(&stage).join(SETTING).exists(), "a restored directory keeps the setting");
-    // A directory of an earlier release lacks this file too.
-    fs::remove_file(stage.path(HOME).join(SETTING)).unwrap();
     until("the backup has both files", PATIENCE, || (json(&stage, SAVE)["blobs"] == 2).then_some(()));
     (stage, replica, port)
 }
@@ -63,15 +55,6 @@ fn found_successor(stage: &Stage, home: &str, keys: &str) -> Running {
     let successor = Running::of(stage.command(&words(&line)), stage, ".");
     successor.says(&["The replica runs until you stop"]);
     successor
-}
-
-fn client_keys_can_be_left_out(stage: &Stage) {
-    assert!(stage.done(&words(SAVE)).out.contains("open their encrypted conversations"));
-    let saved = stage.done(&words(&format!("backup other --home {HOME} --without-client-keys")));
-    assert!(saved.err.contains("daily backups still include"), "{saved:?}");
-    assert_eq!(json(stage, SAVE)["without_client_keys"], false, "the only copy of the keys stays");
-    json(stage, &format!("{SAVE} --without-client-keys"));
-    assert!(!generation(stage).join("client").exists());
 }
 
 /// Mounting needs root, so this adds an empty directory to the recorded mount points.
@@ -132,7 +115,6 @@ fn a_backup_repairs_its_files_notices_a_missing_disk_and_survives_a_trial_run() 
     json(&stage, SAVE);
     a_dry_run_changes_nothing(&stage);
     set_daily(&stage, HOME, "backup");
-    client_keys_can_be_left_out(&stage);
     an_unmounted_disk_is_noticed(&stage);
     replica.stop();
     fails(&stage, &format!("restore --successor --home {HOME}"), 2, "its only replica is this one");

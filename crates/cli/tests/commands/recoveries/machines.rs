@@ -187,8 +187,7 @@ impl World {
         let (dir, owner) = (format!("backup{}-{damage:?}", self.new_id()), self.operator);
         let files = self.intact_files();
         until("the backup has every file", PATIENCE, || {
-            (self.json(owner, &format!("backup {dir} --with-client-keys"))["blobs"].as_u64()?
-                >= files.len() as u64)
+            (self.json(owner, &format!("backup {dir}"))["blobs"].as_u64()? >= files.len() as u64)
                 .then_some(())
         });
         let root = self.stage.path(&dir);

@@ -35,7 +35,7 @@ impl World {
     /// Leads a chat that began 40 days ago to the present.
     pub(super) fn grow_old(&mut self) {
         self.json(IDA, &format!("join {} --as {IDA}", self.link));
-        self.chat(IDA, "create attic");
+        self.chat(IDA, "create attic --public");
         for who in [EVE, BEN] {
             self.chat(who, "join attic");
             self.step(Kind::Link, who, who, "");

@@ -69,8 +69,8 @@ impl World {
             }
             Kind::CreatePublic | Kind::CreatePrivate => {
                 let is_private = kind == Kind::CreatePrivate;
-                let created = self
-                    .chat(who, &format!("create {room}{}", if is_private { " --invite-only" } else { "" }));
+                let created =
+                    self.chat(who, &format!("create {room}{}", if is_private { "" } else { " --public" }));
                 let (id, members) =
                     (is_private.then(|| created["room_id"].as_str().unwrap().into()), [who].into());
                 let new =
@@ -134,7 +134,7 @@ impl World {
             }
             Kind::Import => {
                 fs::write(self.stage.path("irc.log"), format!("[05:05] <nick> imported{id}\n")).unwrap();
-                format!("import irc.log --room {room} --date 2015-02-04 --yes")
+                format!("import irc.log --room {room} --date 2015-02-04 --public --yes")
             }
             Kind::Reply => format!("reply {room} {index} {text}"),
             Kind::React => format!("react {room} {index} +1"),

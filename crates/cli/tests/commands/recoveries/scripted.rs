@@ -112,7 +112,7 @@ fn users_a_bot_and_a_former_operator_follow_two_successors_of_one_backup() {
     let rooms = world.run(EVE, "chat rooms").out;
     assert!(rooms.contains("lobby  (2 new"), "{rooms}");
     // Only Eve's own room may take the name of the one that she has lost.
-    world.chat(ADA, "create den --invite-only");
+    world.chat(ADA, "create den");
     world.chat(ADA, "invite den ben");
     assert_eq!(world.run(BEN, "chat send den secret").code, 3);
     world.check_everybody();
@@ -129,7 +129,7 @@ fn users_a_bot_and_a_former_operator_follow_two_successors_of_one_backup() {
 #[ignore = "slow"]
 fn a_guest_who_came_and_went_after_the_backup_cannot_use_an_old_key_or_link() {
     let mut world = World::start(1);
-    world.chat(EVE, "create den --invite-only");
+    world.chat(EVE, "create den");
     let join = format!("join {}", world.chat(EVE, "invite den --people 2")["link"].as_str().unwrap());
     world.chat(EVE, "send den early");
     let safety_number = |world: &World| world.run(EVE, "chat safety-number den").out;

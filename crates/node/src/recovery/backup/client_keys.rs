@@ -1,15 +1,51 @@
-//! Whether a replica's backups have `client/`, whose keys open its users' encrypted conversations.
+//! Chooses the files of `client/` that a backup contains.
 //!
-//! A new directory has a file that leaves those keys out. A directory of an earlier release lacks
-//! that file, so its backups keep them.
+//! A user's keys open their encrypted conversations, so a backup has them only as long as they are
+//! that user's only way into their account.
 
-use crate::config::BackupConfig;
-use crate::directory::NodeDir;
-use outvote_directory::ReplicaFile;
+use super::error::{BackupError, cannot};
+use super::{Pace, files};
+use outvote_directory::{RECOVERABLE, ReplicaFile};
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 
-/// Returns true if the settings leave `client/` out of backups. `daily` is the section `[backup]`.
-#[must_use]
-pub fn leaves_out_client_keys(home: &NodeDir, daily: Option<&BackupConfig>) -> bool {
-    daily.is_some_and(|daily| daily.without_client_keys)
-        || home.root().join(ReplicaFile::BackupWithoutClientKeys).exists()
+/// Copies `client/` without the files of the users who have a recovery code, and adds the names of
+/// the files to `copied`. It copies nothing if no user is left.
+pub(super) fn copy(
+    from: &Path,
+    to: &Path,
+    pace: Pace<'_>,
+    copied: &mut Vec<PathBuf>,
+) -> Result<(), BackupError> {
+    let identities: &Path = ReplicaFile::ClientIdentities.as_ref();
+    let all = entries(from, identities)?;
+    let is_needed = |file: &&PathBuf| {
+        // The names of a user's files agree up to the first dot.
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        let user = name.split('.').next().unwrap_or_default();
+        !all.contains(&identities.join(format!("{user}.{RECOVERABLE}")))
+    };
+    let mut needed: Vec<PathBuf> = all.iter().filter(is_needed).cloned().collect();
+    if !needed.iter().any(|file| file.extension().is_some_and(|extension| extension == "key")) {
+        return Ok(());
+    }
+    let others = entries(from, ReplicaFile::ClientFolder.as_ref())?;
+    needed.extend(others.into_iter().filter(|file| file != identities));
+    files::create_dir(&to.join(ReplicaFile::ClientFolder))?;
+    files::create_dir(&to.join(identities))?;
+    needed.iter().try_for_each(|name| files::copy((from, to), name, pace, copied))
+}
+
+/// Lists a folder of a replica directory, by paths that are relative to that directory.
+fn entries(home: &Path, folder: &Path) -> Result<Vec<PathBuf>, BackupError> {
+    let path = home.join(folder);
+    let unreadable = cannot("read", &path);
+    match fs::read_dir(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        found => {
+            let found = found.map_err(unreadable)?;
+            found.map(|entry| Ok(folder.join(entry.map_err(unreadable)?.file_name()))).collect()
+        }
+    }
 }

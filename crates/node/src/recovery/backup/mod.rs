@@ -25,7 +25,6 @@ mod table_request;
 mod writer;
 
 pub use crate::config::{BACKUP_KEYS, BackupConfig, Options};
-pub use client_keys::leaves_out_client_keys;
 pub use disk::{existing_part, shares_disk};
 pub use error::{BackupError, Cause};
 pub use index::{Summary, is_backup};

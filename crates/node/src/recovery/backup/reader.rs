@@ -247,7 +247,7 @@ impl Backup {
             let message = format!("{} is not empty. Delete it, and try again", scratch.display());
             return Err(BackupError::new(Cause::Refused, message));
         }
-        copy_settings(self.home().root(), scratch, Some(ReplicaFile::ClientFolder), UNPACED)?;
+        copy_settings(self.home().root(), scratch, UNPACED)?;
         self.import_state(scratch)?;
         if self.intact.iter().any(|name| name == Path::new(ReplicaFile::Outcomes.path())) {
             super::outcomes::unpack(self.generation.root(), scratch)?;

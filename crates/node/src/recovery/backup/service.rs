@@ -39,8 +39,6 @@ const RETRY_MAX: Duration = Duration::from_secs(3600);
 const DUTY_CYCLE: DutyCycle = DutyCycle::new(Duration::from_millis(2), 9);
 /// Limits the pause after a step that mostly waited, for example for a slow backup disk.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
-const WITHOUT_CLIENT_KEYS: &str = ". It leaves out the users' keys in client/. To include them, delete \
-    config/backup-without-client-keys, and do not set backup.without_client_keys";
 
 /// The state of the backup thread. It holds no file of the database between backups.
 pub(crate) struct Service {
@@ -149,12 +147,9 @@ impl Service {
 
     fn back_up_daily(&self, daily: &mut Daily) {
         let allowed = self.check_is_not_inherited(&daily.dir).inspect_err(|_| daily.retry = RETRY_MAX);
-        let mut options = daily.options;
-        options.without_client_keys |= super::leaves_out_client_keys(&self.home, None);
-        match allowed.and_then(|()| self.back_up(&daily.dir, options, &|| true)) {
+        match allowed.and_then(|()| self.back_up(&daily.dir, daily.options, &|| true)) {
             Ok(summary) => {
-                let keys = if options.without_client_keys { WITHOUT_CLIENT_KEYS } else { "" };
-                tracing::info!(dir = %daily.dir.display(), block = summary.block, "the daily backup is complete{keys}");
+                tracing::info!(dir = %daily.dir.display(), block = summary.block, "the daily backup is complete");
                 (daily.last, daily.retry) = (Some(summary), RETRY_MIN);
             }
             Err(error) => {

@@ -12,7 +12,7 @@ use std::path::Path;
 /// `scratch`. The copy has no voting state, so it signs nothing.
 pub(crate) fn copy_stopped(home: &Path, scratch: &Path) -> Result<(), BackupError> {
     files::create_dir(scratch)?;
-    copy_settings(home, scratch, Some(ReplicaFile::ClientFolder), UNPACED)?;
+    copy_settings(home, scratch, UNPACED)?;
     let directory = DataDir::open(scratch).map_err(NodeError::from)?;
     files::copy((home, scratch), ReplicaFile::State.as_ref(), UNPACED, &mut Vec::new())?;
     // Opening would return to the savepoint, but the copy has no log to replay from there.

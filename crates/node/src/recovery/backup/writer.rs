@@ -6,7 +6,7 @@ use super::history::{BLOCKS, Capture, Proven, STATE};
 use super::index::{Index, MARKER, Summary, generation_name, generation_number, is_backup};
 use super::reader::summarise;
 use super::record::Record;
-use super::{Pace, UNPACED, disk, files};
+use super::{Pace, UNPACED, client_keys, disk, files};
 use crate::config::Options;
 use crate::directory::{NodeDir, new_directory};
 use crate::execution::LookupCallback;
@@ -57,17 +57,12 @@ pub fn of_stopped(
     write(Source { home, capture, blobs: &blobs, pace: UNPACED, discards_blocks: false, options }, dir)
 }
 
-/// Returns the names of the copied files.
-pub(super) fn copy_settings(
-    from: &Path,
-    to: &Path,
-    except: Option<ReplicaFile>,
-    pace: Pace<'_>,
-) -> Result<Vec<PathBuf>, BackupError> {
+/// Copies the settings and the replica's keys, and returns the names of the copied files.
+pub(super) fn copy_settings(from: &Path, to: &Path, pace: Pace<'_>) -> Result<Vec<PathBuf>, BackupError> {
     let mut copied = Vec::new();
     files::create_dir(&to.join(ReplicaFile::DataFolder))?;
     ReplicaFile::backed_up()
-        .filter(|name| Some(*name) != except)
+        .filter(|name| *name != ReplicaFile::ClientFolder)
         .try_for_each(|name| files::copy((from, to), name.as_ref(), pace, &mut copied))?;
     Ok(copied)
 }
@@ -142,8 +137,8 @@ fn fill(
     let end = capture.end(&*home.lineage()?)?;
     capture.write_blocks(target.root(), &end, if source.discards_blocks { UNPACED } else { pace })?;
     // The committees are copied after the capture, so they cover all of its blocks.
-    let except = source.options.without_client_keys.then_some(ReplicaFile::ClientFolder);
-    let mut names = copy_settings(home.root(), target.root(), except, pace)?;
+    let mut names = copy_settings(home.root(), target.root(), pace)?;
+    client_keys::copy(home.root(), target.root(), pace, &mut names)?;
     // No successor could start from such a backup, so it must not replace one that can start one.
     if end.0 < target.lineage()?.base().sequence {
         return Err(BackupError::not_ready("the replica has not caught up with the last membership change"));

@@ -11,8 +11,8 @@ use outvote::setup;
 use outvote::setup::steps::RestoreSource;
 use outvote_client_dir::files::read_cache;
 use outvote_directory::ReplicaFile;
+use outvote_node::backup;
 use outvote_node::backup::copy_entry;
-use outvote_node::{Settings, backup};
 use std::fs;
 use std::path::Path;
 
@@ -56,9 +56,7 @@ pub(in crate::commands) fn advise_users(hooks: &dyn Hooks, home: &NodeDir) {
 /// Adds the backup's blobs and its users' keys to a directory that has its own replica keys.
 pub(in crate::commands) fn copy_files(backup: &backup::Backup, home: &NodeDir) -> Result<(), Failure> {
     backup.copy_blobs(home)?;
-    copy_client_files(&backup.home(), home)?;
-    copy_backup_setting(&backup.home(), home)?;
-    Ok(())
+    copy_client_files(&backup.home(), home)
 }
 
 /// Adds the users' keys and files to a replica directory. Each entry of `client/` is taken as a
@@ -78,16 +76,6 @@ fn copy_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
         } else if target.is_dir() {
             note(&format!("warning: {} is in use, so it was not taken from the backup.", target.display()));
         }
-    }
-    Ok(())
-}
-
-/// Makes the backups of a new directory include the users' keys, if those of `from` did.
-pub(in crate::commands) fn copy_backup_setting(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
-    let daily = Settings::load_with(&from.config(), [])?.backup;
-    let setting = to.root().join(ReplicaFile::BackupWithoutClientKeys);
-    if !backup::leaves_out_client_keys(from, daily.as_ref()) && files::exists(&setting)? {
-        fs::remove_file(&setting).map_err(|error| files::cannot("remove", &setting, &error))?;
     }
     Ok(())
 }

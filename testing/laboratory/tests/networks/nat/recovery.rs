@@ -30,7 +30,7 @@ fn relay_options(friends: &Friends) -> String {
 
 /// Backs up the writer's replica, and returns the verified backup's description.
 fn back_up(friends: &mut Friends) -> Value {
-    friends.internet.run(WRITER, &format!("outvote {} --with-client-keys", operating("backup")));
+    friends.internet.run(WRITER, &format!("outvote {}", operating("backup")));
     verify(friends)
 }
 
@@ -88,9 +88,7 @@ impl Acknowledged {
     /// Lets a guest join, and write a message with a file in an encrypted room.
     fn with_guest(friends: &mut Friends) -> Self {
         join(friends, "--as eve");
-        friends
-            .internet
-            .run(GUEST, "outvote chat create hut --invite-only\nhead -c 1100000 /dev/urandom >own.bin");
+        friends.internet.run(GUEST, "outvote chat create hut\nhead -c 1100000 /dev/urandom >own.bin");
         let own = friends.json(GUEST, "chat send hut first --file own.bin").unwrap()["index"].take();
         let lobby = friends.json(WRITER, "chat history lobby --limit 100000").unwrap();
         let has_file = |message: &&Value| message.to_string().contains("sent.bin");

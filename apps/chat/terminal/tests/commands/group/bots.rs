@@ -39,7 +39,7 @@ pub(super) fn a_bot_uses_all_three_features(group: &Group) {
         assert!(bot.history("plans", 1).await.unwrap()[0].is_poll());
 
         let refused = bot.set_profile(&ProfileChange::default().display_name("BEN")).await.unwrap_err();
-        assert_eq!(refused.rejection_code(), Some("name-taken"));
+        assert_eq!(refused.rejection_code(), Some("name-too-similar"));
         bot.set_profile(&ProfileChange::default().display_name("The Clerk").picture(PHOTO)).await.unwrap();
         assert_eq!(bot.profile("clerk").await.unwrap().display_name.as_deref(), Some("The Clerk"));
         assert!(!has_place(&bot.profile_picture("clerk").await.unwrap().unwrap()));

@@ -86,8 +86,8 @@ fn a_group_uses_polls_profiles_and_read_marks_from_several_devices() {
     for name in ["ada", "ben", "cy"] {
         group.stage.done(&["chat", "register", name, "--home", "net"]);
     }
-    group.text(ADA, &["create", "kitchen"]);
-    group.text(ADA, &["create", "plans", "--invite-only"]);
+    group.text(ADA, &["create", "kitchen", "--public"]);
+    group.text(ADA, &["create", "plans"]);
     for user in [BEN, CY] {
         group.text(user, &["join", "kitchen"]);
         group.text(ADA, &["invite", "plans", user.1]);
@@ -106,6 +106,7 @@ fn a_group_uses_polls_profiles_and_read_marks_from_several_devices() {
     profiles::both_names_are_shown_and_nobody_poses_as_a_friend(&group);
     profiles::a_picture_loses_its_metadata_and_must_be_small(&group);
     read_marks::only_members_who_share_their_marks_see_each_other(&group);
+    read_marks::a_newcomer_gets_the_current_title_and_reads_no_hidden_message(&group);
     bots::a_bot_uses_all_three_features(&group);
     screen::the_full_screen_view_shows_polls_readers_and_typists(&group);
     read_marks::reading_a_thousand_messages_on_two_devices_adds_no_block(&group);

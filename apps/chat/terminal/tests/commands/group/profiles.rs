@@ -16,12 +16,12 @@ pub(super) fn both_names_are_shown_and_nobody_poses_as_a_friend(group: &Group) {
     assert!(shown.starts_with("Ada: Lovelace (@ada)\n") && shown.contains("every user"), "{shown}");
     group.settled_block();
     // The first letters are Cyrillic.
-    for imitation in ["\u{410}DA", "\u{430}da: lovelace"] {
-        group.fails(BEN, &["profile", "--display-name", imitation], 3, "looks like a name of @ada");
+    for imitation in ["\u{430}da", "\u{430}da: lovelace"] {
+        group.fails(BEN, &["profile", "--display-name", imitation], 3, "looks like another user");
     }
     group.fails(BEN, &["profile", "--display-name", "Ben (@ada)"], 2, "an at sign");
     group.text(ADA, &["send", "kitchen", "it is me"]);
-    for name in ["Ada: Lovelace", "Ada (@ada)"] {
+    for name in ["Ada: Byron", "Ada (@ada)"] {
         group.stage.done(&["chat", "register", name, "--home", "net"]);
         group.text(("net", name), &["send", "kitchen", "no, me"]);
     }
@@ -29,7 +29,7 @@ pub(super) fn both_names_are_shown_and_nobody_poses_as_a_friend(group: &Group) {
     let lines: Vec<&str> =
         history.lines().filter(|line| !line.starts_with("---")).map(|line| &line[6..]).collect();
     // Piped output has only unique names, without a tag or an escape for the at sign.
-    assert_eq!(lines, ["ada: it is me", "Ada\\u{3a} Lovelace: no, me", "Ada (@ada): no, me"]);
+    assert_eq!(lines, ["ada: it is me", "Ada\\u{3a} Byron: no, me", "Ada (@ada): no, me"]);
     assert!(group.text(BEN, &["rooms"]).contains("  Ada (@ada): no, me"));
     let members = group.text(BEN, &["members", "plans"]);
     assert!(members.contains("ada") && !members.contains("Lovelace"), "{members}");
@@ -39,10 +39,10 @@ pub(super) fn both_names_are_shown_and_nobody_poses_as_a_friend(group: &Group) {
 
     // An import of that output finds the unique names.
     fs::write(group.stage.path("copy.txt"), history).unwrap();
-    group.text(BEN, &["import", "copy.txt", "--room", "copy"]);
+    group.text(BEN, &["import", "copy.txt", "--room", "copy", "--public"]);
     let copied = group.json(BEN, &["history", "copy"]);
     let nicks: Vec<_> = copied["messages"].as_array().unwrap().iter().map(|one| &one["nick"]).collect();
-    assert_eq!(nicks, ["ada", "Ada: Lovelace", "Ada (@ada)"]);
+    assert_eq!(nicks, ["ada", "Ada: Byron", "Ada (@ada)"]);
     assert!(group.json(ADA, &["profile", "--remove-display-name"])["display_name"].is_null());
 }
 

@@ -35,7 +35,39 @@ pub(super) fn only_members_who_share_their_marks_see_each_other(group: &Group) {
     group.text(CY, &["profile", "--read-marks", "off"]);
     assert_eq!(readers(group, BEN, "plans", first), ["ada"]);
     assert!(group.text(CY, &["readers", "plans", first]).contains("only while yours are switched on"));
+    let third = &group.post(BEN, &["send", "plans", "in secret"]);
+    group.settled_block();
+    group.text(CY, &["read", "plans"]);
     group.text(CY, &["profile", "--read-marks", "on"]);
+    group.settled_block();
+    let [ben, cy] = [BEN, CY].map(|user| group.client(user));
+    until_is(&["cy"], || {
+        group.runtime.block_on(cy.set_typing("plans", true)).unwrap();
+        group.runtime.block_on(ben.typists("plans")).unwrap()
+    });
+    assert!(readers(group, BEN, "plans", third).is_empty(), "typing reveals no earlier reading");
+    drop((ben, cy));
+    group.text(CY, &["read", "plans"]);
+}
+
+// U34
+pub(super) fn a_newcomer_gets_the_current_title_and_reads_no_hidden_message(group: &Group) {
+    let dee = ("net", "dee");
+    group.text(BEN, &["create", "attic"]);
+    let hidden = &group.post(BEN, &["send", "attic", "before Dee"]);
+    let link = group.json(BEN, &["invite", "attic"])["link"].as_str().unwrap().to_owned();
+    group.text(BEN, &["rename", "attic", "Loft"]);
+    group.text(dee, &["join", &link]);
+    group.text(dee, &["send", "attic", "hello"]);
+    group.settled_block();
+    // Ben's device repeats the title after it has read the room.
+    group.text(BEN, &["history", "attic"]);
+    until("Dee sees the new title", PATIENCE, || group.text(dee, &["rooms"]).contains("Loft").then_some(()));
+    let shown = &group.post(BEN, &["send", "attic", "welcome"]);
+    group.settled_block();
+    group.text(dee, &["read", "attic"]);
+    until_is(&["dee"], || readers(group, BEN, "attic", shown));
+    assert!(readers(group, BEN, "attic", hidden).is_empty());
 }
 
 // U28, U34
@@ -44,7 +76,7 @@ pub(super) fn reading_a_thousand_messages_on_two_devices_adds_no_block(group: &G
     let log: String = (0..1000).map(|number| format!("[10:00] <ben> message {number}\n")).collect();
     fs::write(group.stage.path("2026-12-14.log"), log).unwrap();
     group.text(BEN, &["import", "2026-12-14.log", "--room", "plans"]);
-    group.text(BEN, &["create", "garden"]);
+    group.text(BEN, &["create", "garden", "--public"]);
     group.text(ADA, &["join", "garden"]);
     let first = &group.post(BEN, &["send", "garden", "the roses are out"]);
     let second = group.post(BEN, &["send", "garden", "and the tulips"]).parse().unwrap();
@@ -63,8 +95,9 @@ pub(super) fn reading_a_thousand_messages_on_two_devices_adds_no_block(group: &G
             laptop.mark_read("plans", message.index()).await.unwrap();
         }
     });
-    until_is(&49, || unread(group, PHONE, "plans"));
+    // A program that exits at once loses no mark.
     drop(laptop);
+    until_is(&49, || unread(group, PHONE, "plans"));
 
     // A program that only saves its position still tells the other device, but nobody else.
     let home = HomeDir::new(group.stage.path(PHONE.0));

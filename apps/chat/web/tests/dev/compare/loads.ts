@@ -30,9 +30,9 @@ const times = <T>(length: number, make: (at: number) => T) => Array.from({ lengt
 const textOf = (at: number) => `Message ${at} is about as long as a sentence in a chat.`;
 const joinUsers = (cluster: Cluster, name: string) => Promise.all(times(USERS, (at) => WebUser.join(cluster, `${name}${at}`)));
 
-async function fillRoom(cluster: Cluster, room: string, access: string, count: number): Promise<void> {
+async function fillRoom(cluster: Cluster, room: string, flags: string[], count: number): Promise<void> {
   await writeFile(join(cluster.folder, '2026-01-01.log'), times(count, (at) => `[10:00] <ada> ${textOf(at)}\n`).join(''));
-  await cluster.chat('import', '2026-01-01.log', '--room', room, access, '--yes');
+  await cluster.chat('import', '2026-01-01.log', '--room', room, ...flags, '--yes');
 }
 
 /** Signs every user's requests. The returned function sends them, one at a time for each user. */
@@ -64,7 +64,7 @@ const sendMessages: Load = async (cluster) => {
 
 const readPages: Load = async (cluster) => {
   const users = await joinUsers(cluster, 'reader');
-  await fillRoom(cluster, 'pages', '--public', PAGES_PER_USER * PAGE);
+  await fillRoom(cluster, 'pages', ['--public'], PAGES_PER_USER * PAGE);
   const sign = (user: WebUser, at: number) =>
     user.signQuery({ kind: 'entries', room: 'pages', before: (at + 1) * PAGE, limit: PAGE });
   const read = async (user: WebUser, query: string) => {
@@ -98,7 +98,7 @@ const transferWebFile: Load = async (cluster) => {
 };
 
 const transferFile: Load = async (cluster) => {
-  await cluster.chat('create', 'files', '--invite-only');
+  await cluster.chat('create', 'files');
   const [sent, fetched] = [join(cluster.folder, 'sent'), join(cluster.folder, 'fetched')];
   return async (timed) => {
     const bytes = randomBytes(FILE_BYTES);
@@ -112,9 +112,9 @@ const transferFile: Load = async (cluster) => {
   };
 };
 
-function printHistory(room: string, access: string): Load {
+function printHistory(room: string, flags: string[]): Load {
   return async (cluster) => {
-    await fillRoom(cluster, room, access, HISTORY_MESSAGES);
+    await fillRoom(cluster, room, flags, HISTORY_MESSAGES);
     return (timed) =>
       timed(async () => {
         const text = await cluster.chat('history', room, '--limit', String(HISTORY_MESSAGES));
@@ -127,8 +127,8 @@ export const LOADS: readonly { name: string; network: Network; load: Load }[] = 
   { name: 'HTTPS, send messages', network: 'https', load: sendMessages },
   { name: 'HTTPS, read messages', network: 'https', load: readPages },
   { name: 'HTTPS, file', network: 'https', load: transferWebFile },
-  { name: '`chat history`, public room', network: 'https', load: printHistory('public', '--public') },
-  { name: '`chat history`, encrypted room', network: 'https', load: printHistory('encrypted', '--invite-only') },
+  { name: '`chat history`, public room', network: 'https', load: printHistory('public', ['--public']) },
+  { name: '`chat history`, encrypted room', network: 'https', load: printHistory('encrypted', []) },
   { name: 'NAT direct, send messages', network: 'direct', load: sendMessages },
   { name: 'NAT direct, file', network: 'direct', load: transferFile },
   { name: 'NAT relayed, send messages', network: 'relayed', load: sendMessages },

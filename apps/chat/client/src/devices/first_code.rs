@@ -1,0 +1,121 @@
+//! Gives a user their first recovery code, and keeps it in a file until they have saved it.
+//!
+//! The file is written before the code is listed, so no interruption loses the code. A program
+//! without a terminal never has to print it.
+
+use super::state::DeviceState;
+use crate::error::Error;
+use crate::session::ChatSession;
+use outvote_chat_core::devices::{Chain, RecoveryCode};
+use outvote_client_dir::files;
+use outvote_client_dir::identities::{RECOVERABLE, RECOVERY_CODE};
+use outvote_util::os::Lock;
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+impl ChatSession {
+    /// Returns the path of the file that holds the user's recovery code until they have saved it.
+    pub fn recovery_code_file(&self) -> Result<PathBuf, Error> {
+        Ok(self.identity()?.file.with_extension(RECOVERY_CODE))
+    }
+
+    /// Returns the recovery code that the user has not saved yet, if there is one.
+    pub fn unsaved_recovery_code(&self) -> Result<Option<RecoveryCode>, Error> {
+        Ok(files::read_secret(&self.recovery_code_file()?)?.and_then(|text| RecoveryCode::parse(&text)))
+    }
+
+    /// Creates a recovery code if the user has none, except in a demo. Returns the code unless the
+    /// user has already saved one. A code that this returns works, and opens the user's rooms.
+    pub async fn ensure_recovery_code(&self) -> Result<Option<RecoveryCode>, Error> {
+        if self.dir.committee()?.committee.demo {
+            return Ok(None);
+        }
+        let path = self.recovery_code_file()?;
+        let lock_path = path.with_added_extension("lock");
+        let lock =
+            Lock::dedicated(&lock_path).map_err(|error| files::cannot("create", &lock_path, &error))?;
+        // Two processes would replace each other's codes.
+        while matches!(lock.try_lock(), Err(fs::TryLockError::WouldBlock)) {
+            tokio::time::sleep(LOCK_POLL_INTERVAL).await;
+        }
+        let mut devices = DeviceState::of(self).await?;
+        let code = match self.unsaved_recovery_code()? {
+            Some(code) => code,
+            None if has_code(&devices.chain) => return Ok(None),
+            None => {
+                let code = RecoveryCode::generate();
+                files::replace(&path, format!("{code}\n").as_bytes())?;
+                code
+            }
+        };
+        if !has_code(&devices.chain) {
+            devices.replace_recovery_code(self, &code).await?;
+        }
+        let key = code.keys().public_key();
+        if self.require_keyring()?.read(|data| data.unshared_code.read()) == Some(key) {
+            self.with_deadline(Box::pin(self.share_room_keys(key))).await?;
+        }
+        Ok(Some(code))
+    }
+
+    /// Deletes the file with the recovery code, after the user has saved the code elsewhere. From
+    /// then on, the backups of a replica in this directory leave out the user's keys.
+    pub fn confirm_recovery_code_saved(&self) -> Result<(), Error> {
+        let path = self.recovery_code_file()?;
+        remove(&path)?;
+        Ok(files::replace(&path.with_extension(RECOVERABLE), b"")?)
+    }
+
+    /// Returns true if the user should be asked whether to create a recovery code, which happens
+    /// only once and never in a demo.
+    pub async fn should_ask_for_recovery_code(&self) -> Result<bool, Error> {
+        let keyring = self.require_keyring()?;
+        let is_settled = self.dir.committee()?.committee.demo
+            || keyring.read(|data| data.was_asked_for_code)
+            || self.is_upgrading().await?;
+        if is_settled {
+            return Ok(false);
+        }
+        let chain = DeviceState::of(self).await?.chain;
+        let me = self.device_key()?;
+        if has_code(&chain) || !chain.listed().any(|(key, _)| *key == me) {
+            return Ok(false);
+        }
+        keyring.update(|data| !std::mem::replace(&mut data.was_asked_for_code, true))
+    }
+
+    /// Deletes an unsaved code that was replaced or removed, and tells backups whether the user has
+    /// a code outside this directory.
+    pub(super) fn update_recovery_files(&self, chain: &Chain) -> Result<(), Error> {
+        let path = self.recovery_code_file()?;
+        if let Some(code) = self.unsaved_recovery_code()? {
+            let record = chain.key(&code.keys().public_key());
+            if record.map_or(has_code(chain), |record| record.struck.is_some()) {
+                remove(&path)?;
+            }
+        }
+        let marker = path.with_extension(RECOVERABLE);
+        match (has_code(chain) && !path.exists(), marker.exists()) {
+            (true, false) => Ok(files::replace(&marker, b"")?),
+            (false, true) => remove(&marker),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn has_code(chain: &Chain) -> bool {
+    chain.listed().any(|(_, record)| record.is_code)
+}
+
+fn remove(path: &Path) -> Result<(), Error> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            Err(files::cannot("remove", path, &error).into())
+        }
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,104 @@
+//! Nobody who follows the default steps loses their name or their encrypted rooms.
+
+use super::devices::Waiting;
+use crate::PROGRAM;
+use outvote_chat::devices::RecoveryCode;
+use outvote_chat_client::ChatClient;
+use outvote_testkit::{Running, Stage, Terminal, free_ports, wait_for_quorum};
+use std::fs;
+
+const HOME: &str = "net/replica-0";
+
+fn chat(stage: &Stage, (home, name): (&str, &str), words: &[&str]) -> String {
+    let done = stage.done(&[&["chat"], words, &["--home", home, "--as", name]].concat());
+    done.out + &done.err
+}
+
+/// Saves the code that a terminal shows, as a user would.
+fn save_code(mut terminal: Terminal) -> String {
+    let shown = terminal.until_shown("Have you saved it?");
+    terminal.type_in("y\n");
+    assert_eq!(terminal.ended(), Some(0));
+    shown.lines().find_map(RecoveryCode::parse).unwrap().to_string()
+}
+
+fn at_terminal(stage: &Stage, arguments: &[&str]) -> Terminal {
+    Terminal::start(stage, Some((40, 200)), arguments)
+}
+
+fn recover(stage: &Stage, home: &str, code: &str) {
+    let recovered = Waiting::start(stage, home, &["recover"]).end(code);
+    assert_eq!(recovered.code, 0, "{recovered:?}");
+}
+
+#[test]
+#[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
+fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports().to_string();
+    stage.done(&["testnet", "-o", "net", "--mode", "federated", "-n", "1", "--starting-port", &port]);
+    let replica = Running::start(&stage, HOME);
+    wait_for_quorum(&stage, HOME);
+    let adas_code = save_code(at_terminal(&stage, &["chat", "register", "ada", "--home", HOME]));
+    let invited = chat(&stage, (HOME, "ada"), &["invite", "lobby"]);
+    let link = invited.lines().next().unwrap();
+    let bens_code = save_code(at_terminal(&stage, &["join", link, "--as", "ben", "--home", "phone"]));
+    // A script gets no code, because its output may be logged.
+    let said = chat(&stage, (HOME, "cy"), &["join", link]);
+    assert!(said.contains("cy.recovery-code") && RecoveryCode::parse(&said).is_none(), "{said}");
+    for user in [(HOME, "ada"), ("phone", "ben"), (HOME, "cy")] {
+        chat(&stage, user, &["create", "diary"]);
+        chat(&stage, user, &["send", "diary", &format!("only {} knows", user.1)]);
+    }
+    a_bot_gets_a_working_code(&stage, link);
+    a_user_without_a_code_is_asked_once(&stage, link);
+
+    fs::remove_dir_all(stage.path("phone")).unwrap();
+    let taken = stage.run(&["join", link, "--as", "ben", "--home", "new-phone"]);
+    assert!(taken.code == 3 && taken.err.contains("outvote chat recover --home new-phone"), "{taken:?}");
+    recover(&stage, "new-phone", &bens_code);
+    assert!(chat(&stage, ("new-phone", "ben"), &["history", "diary"]).contains("ben: only ben knows"));
+
+    stage.done(&["backup", "backup", "--home", HOME]);
+    drop(replica);
+    fs::remove_dir_all(stage.path("net")).unwrap();
+    let _restored = restore(&stage);
+    let home = "restored";
+    assert!(!stage.path("restored/client/identities/ada.key").exists(), "a thief cannot read her rooms");
+    recover(&stage, home, &adas_code);
+    for name in ["ada", "cy"] {
+        let history = chat(&stage, (home, name), &["history", "diary"]);
+        assert!(history.contains(&format!("{name}: only {name} knows")), "{history}");
+    }
+    assert_eq!(stage.json(&["backup", "second", "--home", home])["without_client_keys"], false);
+    chat(&stage, (home, "cy"), &["devices", "code"]);
+    assert_eq!(stage.json(&["backup", "second", "--home", home])["without_client_keys"], true);
+}
+
+fn restore(stage: &Stage) -> Running {
+    let restored =
+        Running::of(stage.command(&["restore", "backup", "--yes", "--home", "restored"]), stage, ".");
+    restored.says(&["The replica runs until you stop"]);
+    restored
+}
+
+fn a_bot_gets_a_working_code(stage: &Stage, link: &str) {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(ChatClient::open_or_join(stage.path("bot"), link, "dice")).unwrap();
+    let code = fs::read_to_string(stage.path("bot/client/identities/dice.recovery-code")).unwrap();
+    stage.done(&["join", link, "--setup-only", "--home", "new-bot"]);
+    recover(stage, "new-bot", &code);
+}
+
+fn a_user_without_a_code_is_asked_once(stage: &Stage, link: &str) {
+    let dee = ("dee", "dee");
+    chat(stage, dee, &["join", link]);
+    let shown = stage.json(&["chat", "devices", "code", "--home", "dee"]);
+    chat(stage, dee, &["devices", "remove", shown["key"].as_str().unwrap(), "--yes"]);
+    let rooms = || at_terminal(stage, &["chat", "rooms", "--home", "dee"]);
+    let mut first = rooms();
+    first.until_shown("Create one now?");
+    first.type_in("n\n");
+    assert_eq!([first.ended(), rooms().ended()], [Some(0); 2]);
+}
