@@ -57,7 +57,7 @@ mod tests {
 
     #[test]
     fn a_setting_is_replaced_or_added_in_its_own_section() {
-        let set = |text| with_network_setting(text, "listen", SocketAddr::from(([127, 0, 0, 1], 7)));
+        let set = |text: &str| with_network_setting(text, "listen", SocketAddr::from(([127, 0, 0, 1], 7)));
         let new = "[network]\nlisten = \"127.0.0.1:7\"\n";
         let https = "[https]\nlisten = \"[::]:443\"\n";
         assert_eq!(set(&format!("[network]\nlisten = \"[::]:1\"\n{https}")), format!("{new}{https}"));
