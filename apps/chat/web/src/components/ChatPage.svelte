@@ -56,12 +56,16 @@
   );
   $effect(() => {
     if (isWaiting) {
-      lazy.load();
+      void lazy.load();
     }
   });
   $effect(() => {
     void [rooms.list, rooms.reading.places];
     void chat.notifier.follow();
+  });
+  $effect(() => {
+    void [rooms.list, chat.cluster.connectionCount];
+    untrack(() => void chat.deletedEdits.follow());
   });
   $effect(() => {
     // Even without HTTPS, this tab can spare the user's other devices a push.

@@ -1,7 +1,8 @@
 <script lang="ts">
   import { until } from '../lib/chat/restrictions.ts';
   import { isChipShown } from '../lib/status/trust.ts';
-  import { plural } from '../lib/text/english.ts';
+  import { plural, sentence } from '../lib/text/english.ts';
+  import { escapeName } from '../lib/text/escape.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
   import { now } from '../state/now.svelte.ts';
@@ -128,6 +129,7 @@
     {:else if room.isClosed && (room.isLost || hasComposer)}
       <p class="silenced" role="status">
         {#if room.isLost}You are no longer in “<bdi>{title}</bdi>”.{/if}
+        {#if room.isLost && room.isBanned}{escapeName(sentence(room.error))}{/if}
         {#if hasComposer}Your draft was not sent. You can still copy it.{/if}
       </p>
     {/if}

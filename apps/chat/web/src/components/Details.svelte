@@ -86,7 +86,7 @@
       </h2>
       <p class="t13 dim">
         {info?.access === 'public'
-          ? 'Public room. Everybody in this chat can read and write.'
+          ? 'Public room. The lobby’s members can read and write.'
           : info?.direct
             ? 'Direct messages between the two of you.'
             : 'Private room. Only invited people can join.'}

@@ -50,7 +50,10 @@
 
 {#if room.error !== ''}
   <div class="empty" role="alert">
-    {#if room.isClosed}
+    {#if room.isClosed && room.isBanned}
+      <h2>You cannot read this room</h2>
+      <p>{escapeName(sentence(room.error))}</p>
+    {:else if room.isClosed}
       <h2>The room “<bdi>{escapeName(room.name)}</bdi>” is private or does not exist</h2>
       <p>Look for it in the list, or ask for an invitation.</p>
     {:else}
@@ -62,7 +65,7 @@
   <div class="empty">
     <h2>Hello, <bdi>{escapeName(chat.name ?? '')}</bdi></h2>
     {#if direct}
-      <p>No messages yet. Say hello to <bdi>{escapeName(direct.name)}</bdi>.</p>
+      <p>No messages yet. Say hello to <bdi>{chat.people.shown(direct.key, direct.name)}</bdi>.</p>
     {:else}
       <p>
         {(info?.floor ?? 0) > 0

@@ -1,6 +1,7 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import type { IssuedInvitation } from '../lib/chat/issued-invitations.ts';
+  import { LOBBY } from '../lib/chat/rooms.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { dayName, deadline, lastDay } from '../lib/text/times.ts';
   import { plural } from '../lib/text/english.ts';
@@ -112,10 +113,12 @@
       <p>
         Anyone with this link can write in this room, and read {terms.hasHistory
           ? 'all messages that you can read'
-          : 'new messages'}.
+          : 'new messages'}. It opens no other room.
       </p>
+    {:else if room === LOBBY}
+      <p>Anyone with this link can write in the lobby and in all public rooms, and read all their messages.</p>
     {:else}
-      <p>Anyone with this link can read and write in this room and in all public rooms.</p>
+      <p>Anyone with this link can write in this room, and read all its messages. It opens no other room.</p>
     {/if}
     <p class="t13 dim terms">
       For up to {plural(terms.uses, 'person', 'people')}, until {deadline(terms.untilUs)}.

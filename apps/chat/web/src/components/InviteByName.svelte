@@ -37,7 +37,7 @@
       id="invited"
       bind:value={person}
       placeholder="A name"
-      maxlength="64"
+      maxlength="200"
       autocomplete="off"
       required
       data-first

@@ -53,11 +53,15 @@
           <b>Only people I invite</b><small> A private, end-to-end encrypted room. Nobody else can read or find it. </small>
         </span>
       </label>
-      <label>
-        <input type="radio" name="access" value="public" bind:group={access} /><span>
-          <b>Everybody here</b><small>A public room. Everybody in this chat can find and read it.</small>
-        </span>
-      </label>
+      {#if chat.isLobbyMember}
+        <label>
+          <input type="radio" name="access" value="public" bind:group={access} /><span>
+            <b>Everybody in the lobby</b><small>
+              A public room, which is not encrypted. The lobby’s members can find and read it.
+            </small>
+          </span>
+        </label>
+      {/if}
     </fieldset>
     {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">

@@ -11,8 +11,8 @@
   const chat = getChat();
 
   /**
-   * The status line while nothing is wrong. It asks one question at a time. The reminder about the
-   * user's devices has a line of its own, because an unanswered question must not hide it.
+   * The status line while nothing is wrong. It asks one question at a time. The reminder of an
+   * unused device has a line of its own, because an unanswered question must not hide it.
    */
   let { room }: { room: Room } = $props();
   const isDemo = chat.committee.demo;
@@ -28,6 +28,13 @@
 {#snippet question()}
   {#if view.hasUpdate && !chat.rooms.hasUnsentFiles}
     <UpdateOffer />
+  {:else if chat.devices.wantsCode && view.dialog?.kind !== 'recovery'}
+    <div class="offer">
+      <span class="desk grow">Save a recovery code, which restores your account on a new device?</span>
+      <span class="phone grow">Save a recovery code?</span>
+      <button class="link wide" onclick={() => (view.dialog = { kind: 'recovery' })}>Yes</button>
+      <button class="link wide" onclick={() => chat.devices.declineCode()}>No</button>
+    </div>
   {:else if notificationSettings.isRefused && notificationSettings.permission === 'denied'}
     <span>Your browser blocks notifications.</span>
     <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>

@@ -4,6 +4,7 @@
   import { outranks } from '../lib/chat/moderation.ts';
   import { HOUR_US, NO_END_US, until } from '../lib/chat/restrictions.ts';
   import type { Operation, Role } from '../lib/chat/operations.ts';
+  import { LOBBY } from '../lib/chat/rooms.ts';
   import { clusterNowMs } from '../lib/status/cluster-clock.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { submitOperation, openDirectMessage } from '../state/actions.ts';
@@ -33,13 +34,13 @@
     ['moderator', 'Moderator', 'Can also invite people, delete messages, and mute or remove members.'],
     ['owner', 'Owner', 'Can do everything that you can. You cannot undo this.'],
   ];
-  /** The durations offered for a mute (`stop`) and a ban (`out`), in hours. */
+  /** The durations offered for a mute (`stop`) and a ban, in hours. */
   const LENGTHS = {
     stop: { 'An hour': 1, 'A day': 24, 'Until I undo it': Infinity },
-    out: { 'A day': 24, 'A week': 7 * 24, 'Until I undo it': Infinity },
+    ban: { 'A day': 24, 'A week': 7 * 24, 'Until I undo it': Infinity },
   };
 
-  let step = $state<'first' | 'role' | 'stop' | 'out' | 'history' | 'without'>('first');
+  let step = $state<'first' | 'role' | 'stop' | 'out' | 'ban' | 'history' | 'without'>('first');
   let hours = $state(1);
   let role = $state<Role>('member');
   let errorText = $state('');
@@ -67,9 +68,17 @@
       role: `${name}’s role`,
       stop: `Mute ${name} in this room?`,
       out: `Remove ${name} from the room?`,
+      ban: `Ban ${name} from the room?`,
       history: `Share earlier messages with ${name}?`,
       without: `Continue without ${name}?`,
     }[step],
+  );
+  let banned = $derived(
+    room === LOBBY
+      ? 'cannot read or write in any public room'
+      : isPublic
+        ? 'cannot read or write here'
+        : 'is removed, and cannot return even with an invitation',
   );
   let about = $derived.by(() => {
     if (person === undefined || isOut) {
@@ -118,14 +127,18 @@
       void run(step === 'history' ? () => admitMember(chat, room, [key], true) : () => continueInNewRoom(chat, room, key));
     } else if (step === 'role') {
       void change({ kind: 'set-role', room, person: bytes, role });
-    } else if (step === 'stop' || isPublic) {
-      // Removal from a public room is a ban, because the person could otherwise rejoin at once.
+    } else if (step === 'stop' || step === 'ban') {
       void restrict(step === 'stop' ? 'mute' : 'ban', untilUs);
     } else {
       void change({ kind: 'remove', room, member: bytes });
     }
   }
 </script>
+
+<!-- The excluded person may know the invitation links. -->
+{#snippet linksEnd()}
+  {#await new Links(room, chat).isOpen() then isOpen}{#if isOpen}All invitation links to this room will stop working, too.{/if}{/await}
+{/snippet}
 
 <Dialog {title} {step}>
   {#if step === 'first'}
@@ -162,7 +175,9 @@
             {:else}
               <Choice icon="hush" label="Mute {name} in this room" asks onclick={() => ask('stop')} />
             {/if}
-            <Choice icon="leave" label="Remove {name} from the room" asks onclick={() => ask('out')} />
+            <!-- Somebody who is only removed from a public room could rejoin at once. -->
+            {#if !isPublic}<Choice icon="leave" label="Remove {name} from the room" asks onclick={() => ask('out')} />{/if}
+            <Choice icon="block" label="Ban {name} from the room" asks onclick={() => ask('ban')} />
           {/if}
         </ul>
       </div>
@@ -181,7 +196,7 @@
             </label>
           {/each}
         </fieldset>
-      {:else if step === 'stop' || isPublic}
+      {:else if step === 'stop' || step === 'ban'}
         <fieldset class="seg" aria-label="For how long">
           {#each Object.entries(LENGTHS[step]) as [text, value] (value)}
             <label><input class="sr" type="radio" name="length" {value} bind:group={hours} />{text}</label>
@@ -189,21 +204,28 @@
         </fieldset>
         <p>
           {name}
-          {step === 'stop' ? 'can still read, but cannot write' : 'cannot rejoin or write for the time that you choose'}.
-          Everybody here sees that you did it.
+          {step === 'stop' ? 'can still read, but cannot write' : `${banned} for the time that you choose`}. Everybody here sees
+          that you did it.
+          {#if step === 'ban'}{@render linksEnd()}{/if}
         </p>
       {:else}
         <p>
           {name} gets no new messages from here. Only a new invitation brings {name} back.
-          <!-- The removed person may know the invitation links. -->
-          {#await new Links(room, chat).isOpen() then isOpen}{#if isOpen}All invitation links to this room will stop working, too.{/if}{/await}
+          {@render linksEnd()}
         </p>
       {/if}
       <div class="ends">
         <CancelButton {isBusy} onclick={() => ask('first')} />
         <button class="btn main" disabled={isBusy}>
           <span class="cut">
-            {{ role: 'Save', stop: `Mute ${name}`, out: `Remove ${name}`, history: 'Share', without: 'Open the new room' }[step]}
+            {{
+              role: 'Save',
+              stop: `Mute ${name}`,
+              out: `Remove ${name}`,
+              ban: `Ban ${name}`,
+              history: 'Share',
+              without: 'Open the new room',
+            }[step]}
           </span>
         </button>
       </div>

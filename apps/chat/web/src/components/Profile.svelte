@@ -58,7 +58,7 @@
     </div>
   </div>
   {#if !key.isKeyPersistent}
-    <p>This window cannot store your account, so you lose it when you close the window.</p>
+    <p>This window cannot store anything, so it signs you out when you close it.</p>
   {:else if storageEvictingBrowser(navigator) !== null}
     <p class="t13"><SafariHint /></p>
   {/if}

@@ -149,6 +149,9 @@
         </li>
       {/each}
     </ul>
+    {#if rooms.hasListed && listed.length === 0}
+      <p class="told">You are not in any room. Create one, or ask a friend for an invitation.</p>
+    {/if}
   </nav>
   {#if rooms.savedMs !== null}
     <p class="slot" role="status"><OfflineLabel savedMs={rooms.savedMs} /></p>

@@ -50,9 +50,12 @@
   let rooms = $derived(
     chat.rooms.list
       .filter((room) => fits(shownTitle(chat, room)) || fits(chat.people.displayNameOf(room.direct?.key ?? '')))
+      // Enter opens the first result, which must not be a public room if a private one fits too.
+      .sort((a, b) => (searched === '' ? 0 : Number(a.access === 'public') - Number(b.access === 'public')))
       .slice(0, MAX_ROOMS_FOUND)
       .map((room): Hit => {
-        const about = room.direct === null ? plural(room.members, 'person', 'people') : 'Direct message';
+        const size = `${room.access === 'public' ? 'Public' : 'Private'} room, ${plural(room.members, 'person', 'people')}`;
+        const about = room.direct === null ? size : 'Direct message';
         return {
           id: `room ${room.name}`,
           group: 'Rooms and people',
@@ -148,7 +151,7 @@
             name,
             kind: 'room',
             text: `Open the room “${escapeName(name)}”`,
-            about: 'Works if the room exists and you have access',
+            about: 'Sends this name to the machines',
             go: () => chat.open(name),
           },
         ];

@@ -27,6 +27,8 @@
   /** An available name that is similar to the requested name. */
   let free = $state('');
   let taken = $state('');
+  /** Whether `taken` only looks like a name, as when a user types her own in lower case. */
+  let isSimilar = $state(false);
 
   const { committee } = chat;
   let isTrusting = $derived(committee.mode === 'federated');
@@ -39,14 +41,11 @@
 
   $effect(() => untrack(() => field)?.focus());
 
-  /**
-   * Returns the requested name with a number appended, skipping names that are taken or look like a
-   * taken name.
-   */
+  /** Returns the requested name with the first number that nobody has taken. */
   async function findFree(wanted: string): Promise<string> {
     for (let at = 2; at < MAX_TRIES; at += 1) {
       const free = `${wanted}${at}`;
-      if ((await chat.people.keyOf(free)) === null && (await chat.findLookalikes(free)).length === 0) {
+      if ((await chat.people.keyOf(free)) === null) {
         return free;
       }
     }
@@ -64,12 +63,6 @@
       return;
     }
     [errorText, free, taken, isBusy, invitationFlow.errorText] = ['', '', '', true, ''];
-    const [lookalike] = await chat.findLookalikes(wanted);
-    if (lookalike !== undefined) {
-      [taken, free] = [lookalike, await findFree(lookalike)];
-      isBusy = false;
-      return;
-    }
     const { invitation } = invitationFlow;
     const { end, room } = invitation === null ? await register(wanted) : await invitationFlow.redeem(chat, invitation, wanted);
     if (end.kind === 'agreed') {
@@ -78,8 +71,10 @@
       const { answer } = end.verdict;
       const kept = ('done' in answer && readRegistered(answer.done)) || (await chat.source.nameOf(chat.me));
       await chat.welcome(kept ?? wanted, room);
-    } else if (end.kind === 'rejected' && end.code === 'name-taken') {
-      [taken, free] = [wanted, await findFree(wanted)];
+    } else if (end.kind === 'rejected' && ['name-taken', 'name-too-similar'].includes(end.code)) {
+      free = await findFree(wanted);
+      isSimilar = end.code === 'name-too-similar';
+      taken = wanted;
     } else if (invitationFlow.errorText === '') {
       errorText = failureMessage(end);
     }
@@ -176,7 +171,7 @@
   </form>
   <p class="answer" id="about-name" role="status">
     {#if taken !== ''}
-      <span class="said">The name <bdi>{escapeName(taken)}</bdi> is taken. Is that you?</span>
+      <span class="said">{isSimilar ? 'A name like' : 'The name'} <bdi>{escapeName(taken)}</bdi> is taken. Is that you?</span>
     {:else if errorText !== ''}
       {escapeName(errorText)}
     {:else if isBusy && (sending?.state.kind === 'pending' || sending?.state.kind === 'unproven')}

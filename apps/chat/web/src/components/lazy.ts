@@ -65,3 +65,4 @@ export * as audit from 'outvote-client/audit';
 export { default as Waiting } from './machines/Waiting.svelte';
 export { checkRemovals } from '../state/encryption/removals.ts';
 export { forgetContent } from '../state/devices/revoked.ts';
+export { deleteRemainingEdits } from '../lib/chat/deleted-edits.ts';

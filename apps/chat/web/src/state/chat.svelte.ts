@@ -4,7 +4,6 @@
  */
 
 import { forceReload } from '../lib/browser/leaving.ts';
-import { skeletonOf } from '../lib/text/lookalike-names.ts';
 import { describeRejection } from '../lib/client/rejections.ts';
 import { baseUrl, isLocal } from 'outvote-client/browser';
 import { CoreClient, type Outcome, ownKey, Replicas, replicasOf, type Signer, type SigningKey, Trust } from 'outvote-client/core';
@@ -30,8 +29,10 @@ import { Blobs } from './blobs.svelte.ts';
 import { blocked } from './blocked.svelte.ts';
 import { Cluster } from './cluster.svelte.ts';
 import { CheckedLists } from '../lib/devices/checked-lists.ts';
+import { DeletedEdits } from './deleted-edits.ts';
 import { OwnDevices } from './devices/own.svelte.ts';
 import { CommitteeFollower } from './committee-follower.svelte.ts';
+import { lazy } from './lazy.svelte.ts';
 import { Live } from './live.ts';
 import { namedRoom, openRoom, showRoom } from './navigation.ts';
 import { Notifier } from './notifier.ts';
@@ -48,8 +49,6 @@ import { Unconfirmed } from './unconfirmed/unconfirmed.svelte.ts';
 import type { UserProfiles } from './user-profiles/user-profiles.svelte.ts';
 import { view } from './view.svelte.ts';
 
-/** The maximum number of user names that are searched for lookalikes. */
-const MAX_COMPARED = 500;
 /** How long startup waits for the user's name, which decides which screen is shown. */
 const NAME_MS = 1_500;
 
@@ -90,6 +89,7 @@ export class Chat {
   readonly invitationFlow = new InvitationFlow();
   readonly attachments = new Attachments(this);
   readonly blobs = new Blobs(this);
+  readonly deletedEdits = new DeletedEdits(this);
   readonly unconfirmed = new Unconfirmed(this);
   readonly notifications = new Notifications(({ room, index }) => room !== '' && this.goTo(room, index));
   readonly notifier = new Notifier(this, this.notifications);
@@ -266,6 +266,12 @@ export class Chat {
     return this.version > 1 && this.source.isInviteOnly;
   }
 
+  /** True if public rooms are open to the user. Replicas list the lobby for nobody else. */
+  get isLobbyMember(): boolean {
+    const isClosed = this.rooms.opened.some(({ name, isClosed }) => name === LOBBY && isClosed);
+    return !this.isInviteOnly || (this.rooms.info(LOBBY) !== undefined && !isClosed);
+  }
+
   get hasDevices(): boolean {
     return this.version > 1 && this.source.hasDevices;
   }
@@ -331,13 +337,15 @@ export class Chat {
 
   /**
    * Completes registration and opens the room of the invitation, or else the lobby. The first user
-   * creates the lobby if the replicas have not.
+   * creates the lobby if the replicas have not. Outside the demo, the user gets a recovery code.
    */
   async welcome(name: string, room: string | null = null): Promise<void> {
     // Request persistent storage. The key exists only here, and the browser could otherwise evict
     // it.
     void navigator.storage?.persist().catch(() => false);
     [this.invitationFlow.errorText, this.source.guest] = ['', null];
+    // The code's dialog opens together with the chat, so that it interrupts nothing.
+    const prepared = this.committee.demo ? null : Promise.all([this.devices.load(), lazy.load()]);
     await this.rooms.refresh();
     if (room !== null) {
       await this.rooms.learn(room);
@@ -346,10 +354,14 @@ export class Chat {
     } else {
       await this.sender.send({ kind: 'join', room: LOBBY }).end;
     }
+    await prepared;
     this.rooms.enter(room ?? LOBBY);
     this.isNew = true;
     this.#named(name);
     this.open(room ?? namedRoom() ?? LOBBY);
+    if (this.devices.wantsCode) {
+      view.dialog = { kind: 'recovery' };
+    }
     await this.rooms.refresh();
   }
 
@@ -432,6 +444,7 @@ export class Chat {
   async #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: OutgoingRequest): Promise<void> {
     const [{ rooms }, tookMs] = [this, Date.now() - sending.sentAtMs];
     this.reached(verdict);
+    this.deletedEdits.note(sending, verdict.sequence);
     const entry = provenEntry(verdict, this.name ?? '', this.me);
     if (entry === null) {
       void rooms.refresh();
@@ -483,14 +496,6 @@ export class Chat {
   /** Requests a fresh status statement from every replica. */
   async refreshProfiles(): Promise<void> {
     await this.#live.survey();
-  }
-
-  /** Returns other users' names that look like this one. */
-  async findLookalikes(name: string): Promise<string[]> {
-    const found = await this.source.directory('', MAX_COMPARED).catch(() => []);
-    return found
-      .filter((other) => other.key !== this.me && other.name !== name && skeletonOf(other.name) === skeletonOf(name))
-      .map((other) => other.name);
   }
 }
 

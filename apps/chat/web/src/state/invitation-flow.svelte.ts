@@ -167,7 +167,7 @@ export class InvitationFlow {
     }
     const reason = 'reason' in end ? end.reason : '';
     // Keep the invitation if only the name was rejected, so that the user can try another.
-    const isAboutName = end.kind === 'rejected' && ['name-taken', 'bad-name'].includes(end.code);
+    const isAboutName = end.kind === 'rejected' && ['name-taken', 'name-too-similar', 'bad-name'].includes(end.code);
     if (!isAboutName) {
       this.end(reason === '' ? notice : sentence(reason));
     }

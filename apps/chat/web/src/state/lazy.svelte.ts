@@ -9,8 +9,8 @@ class LazyBundle {
   parts = $state.raw<Parts | null>(null);
   hasFailed = $state(false);
 
-  load(): void {
-    import('../components/lazy.ts').then(
+  async load(): Promise<void> {
+    await import('../components/lazy.ts').then(
       (parts) => ([this.parts, this.hasFailed] = [parts, false]),
       () => (this.hasFailed = true),
     );
@@ -18,9 +18,9 @@ class LazyBundle {
 
   loadWhenIdle(): void {
     if ('requestIdleCallback' in globalThis) {
-      requestIdleCallback(() => this.load(), { timeout: IDLE_MS });
+      requestIdleCallback(() => void this.load(), { timeout: IDLE_MS });
     } else {
-      setTimeout(() => this.load(), IDLE_MS);
+      setTimeout(() => void this.load(), IDLE_MS);
     }
   }
 }

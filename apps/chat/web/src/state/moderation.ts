@@ -1,8 +1,7 @@
 /** Deleting and reporting messages, and leaving rooms. Only dialogs need this, so it loads late. */
 
 import { bytesOf, fromHex, wellFormed } from 'outvote-client/encoding';
-import { changeLogOf } from '../lib/chat/change-log.ts';
-import { decodeContent, encodeContent } from '../lib/chat/content.ts';
+import { encodeContent } from '../lib/chat/content.ts';
 import { recipientsOf } from '../lib/chat/moderation.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import { submitOperation, openDirectMessage } from './actions.ts';
@@ -15,30 +14,15 @@ import { view } from './view.svelte.ts';
 export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem): Promise<unknown> {
   const hide = (at: number) => chat.sender.send({ kind: 'hide-message', room: room.name, index: at });
   const hidden = hide(index);
-  // Replicas cannot tell which encrypted entries are its edits.
+  // Replicas cannot tell which encrypted entries are its edits. The known ones go at once, in case
+  // the web app is closed. `DeletedEdits` finds the others.
   const edits = room.entries.editsOf(index).filter((at) => room.entries.at(at)?.entry.secret !== undefined);
   edits.forEach(hide);
   // Deleting a message also releases its blob.
   if (file !== null && file.blob === undefined) {
     chat.sender.send({ kind: 'drop-file', room: room.name, author: bytesOf(key), file: bytesOf(file.file) });
   }
-  if (index < room.entries.first && chat.encryption.isRoomEncrypted(room.name)) {
-    void unloadedEdits(chat, room, index).then((all) => all.filter((at) => !edits.includes(at)).forEach(hide));
-  }
   return hidden.end;
-}
-
-/** Finds the encrypted edits of an old message in the part of the room that a jump has skipped. */
-async function unloadedEdits({ source }: Chat, room: Room, index: number): Promise<number[]> {
-  const [log, end] = [changeLogOf(source, room.name), room.entries.first];
-  for (let gap = log.firstGap({ from: index + 1, end }); gap !== null;) {
-    const scanned = await log.scan(gap).catch(() => ({ end }));
-    gap = log.firstGap({ from: scanned.end, end });
-  }
-  const edits = log
-    .changesOf(index)
-    .filter(({ content, secret }) => secret !== undefined && decodeContent(content).kind === 'edit');
-  return edits.map((edit) => edit.index);
 }
 
 /** The people who receive a report about this message. */

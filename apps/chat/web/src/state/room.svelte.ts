@@ -6,6 +6,7 @@ import { isAccessDenied, isAccessLost } from '../lib/chat/source.ts';
 import type { Item } from '../lib/chat/timeline.ts';
 import type { Checked } from '../lib/client/receipts.ts';
 import { coalesced } from 'outvote-client/browser';
+import { RejectedError } from 'outvote-client/core';
 import { LoadedEntries } from './loaded-entries.svelte.ts';
 import type { RoomHistory } from './room-history.svelte.ts';
 import type { RoomServices } from './room-services.ts';
@@ -49,6 +50,8 @@ export class Room {
   isClosed = $state(false);
   /** True if the user had access to the room and has lost it. */
   isLost = $state(false);
+  /** True if the room is closed by a ban, which `error` describes. */
+  isBanned = $state(false);
   /** True while the request that creates the room waits. Until then, the room counts as empty. */
   isExpected = false;
   /** True once the room's newest messages have been loaded. */
@@ -228,6 +231,7 @@ export class Room {
   #failed(error: unknown): void {
     this.error = error instanceof Error ? error.message : String(error);
     this.isClosed = isAccessDenied(error);
+    this.isBanned = error instanceof RejectedError && error.code === 'banned';
     this.isLost = this.isLoaded && isAccessLost(error);
     if (this.isClosed && this.savedMs !== null) {
       this.savedMs = null;

@@ -33,6 +33,8 @@ const MAX_NOTIFIED = 3;
 export class Rooms {
   list = $state.raw<readonly RoomInfo[]>([]);
   current = $state.raw<Room | null>(null);
+  /** Whether the replicas have listed the rooms during this visit. */
+  hasListed = $state(false);
   /** The block up to which the list is known to be complete. */
   block = -1;
   /** True if the last attempt to load a current list failed. */
@@ -49,8 +51,6 @@ export class Rooms {
   readonly #source: ChatSource;
   readonly #me: string;
   readonly #rooms = new Map<string, Room>();
-  /** Whether the replicas have listed the rooms during this visit. */
-  #hasListed = false;
   /**
    * Caches the results of `#applyOverrides`. `list` cannot serve as the cache, because the stream
    * may have omitted an edit.
@@ -209,8 +209,8 @@ export class Rooms {
 
   /** Shows the rooms of the offline copy until the replicas have listed them. */
   async restore(): Promise<void> {
-    const saved = this.#hasListed ? null : await (await this.#services.offlineCopy)?.list();
-    if (saved != null && !this.#hasListed) {
+    const saved = this.hasListed ? null : await (await this.#services.offlineCopy)?.list();
+    if (saved != null && !this.hasListed) {
       this.appearances.restore(saved.appearances);
       [this.list, this.savedMs] = [latestFirst(saved.rooms), saved.savedMs];
     }
@@ -227,7 +227,7 @@ export class Rooms {
   #take(listed: readonly RoomInfo[]): void {
     // Nothing of a saved list is kept, and messages that arrived since cause no notification.
     const before = new Map(this.savedMs === null ? this.list.map((room) => [room.name, room]) : []);
-    [this.#hasListed, this.savedMs] = [true, null];
+    [this.hasListed, this.savedMs] = [true, null];
     this.opened.filter(({ savedMs }) => savedMs !== null).forEach((room) => void room.refresh());
     const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
     for (const room of listed.filter((one) => this.#isShown(one))) {

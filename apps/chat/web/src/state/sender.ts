@@ -73,6 +73,9 @@ export class ChatSender {
 
   /** The failures of operations other than messages and changes are reported by their callers. */
   #keepsFailure(request: OutgoingRequest, end: OutgoingState): boolean {
+    if (end.kind === 'rejected' && end.code === 'poll-exists') {
+      return false; // The room shows the same poll from somebody else.
+    }
     if (request.change !== null) {
       // The room shows whether a change without a receipt has arrived.
       return end.kind === 'rejected' ? !LOST_ROOM.includes(end.code) : end.kind === 'unsent';

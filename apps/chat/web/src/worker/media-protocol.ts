@@ -9,10 +9,4 @@ export const CLAIM = 'claim';
  * Asks a tab for a file's bytes from `start` to before `end`. The tab replies on the message's port
  * with a non-empty prefix of them, or with `null` if the download failed.
  */
-export type MediaRequest = {
-  mediaToken: string;
-  start: number;
-  end: number;
-  /** Tabs of earlier versions treat any message without an empty `room` as a notification click. */
-  room: '';
-};
+export type MediaRequest = { mediaToken: string; start: number; end: number };

@@ -21,7 +21,7 @@ export function serveMedia(worker: ServiceWorkerGlobalScope): void {
     const { request, clientId } = event;
     if (request.url.startsWith(prefix)) {
       const [mediaToken = ''] = request.url.slice(prefix.length).split('?', 1);
-      const read = (start: number, end: number) => askTab(worker, clientId, { mediaToken, start, end, room: '' });
+      const read = (start: number, end: number) => askTab(worker, clientId, { mediaToken, start, end });
       event.respondWith(mediaResponse(request, read, navigator.userAgent));
     }
   });

@@ -206,7 +206,6 @@ async function signOut(page: Page): Promise<void> {
   await expect(waiting(page)).toContainText('Uploading');
   await page.getByRole('button', { name: /^Your profile/ }).click();
   await page.getByRole('button', { name: /^Sign out/ }).click();
-  await page.getByRole('checkbox').check();
   await page.getByRole('button', { name: 'Sign out' }).click();
   await expect(page.getByRole('heading', { name: 'This chat is by invitation' })).toBeVisible();
   await expect.poll(() => storedChunks(page)).toBe(0);

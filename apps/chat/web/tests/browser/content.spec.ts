@@ -266,22 +266,23 @@ test('the Stage and the details stay open when the room changes, and Back leads 
 });
 
 // Faults: F-W11
-test('people whose names look alike are told apart, and a new one is offered another name', async ({ page, browser }) => {
+test('twins always have their tags, and a name that looks like another is refused', async ({ page, browser }) => {
   await post(page, 'here is ada');
-  const double = new Uint8Array(32).fill(7);
-  await gateways.act(double, { kind: 'register', name: '\u0430da' });
-  const said = encodeContent({ kind: 'text', text: 'no, I am', reply: null, originalTimeUs: null });
-  await gateways.act(double, { kind: 'post-content', room: 'lobby', notify: [], content: said });
-  await expect(lines(other, 'no, I am').locator('.by b')).toHaveText(/^\u0430da · [0-9a-f]{4}$/);
-  await expect(lines(other, 'here is ada').locator('.by b')).toHaveText(/^ada · [0-9a-f]{4}$/);
+  // The twin is from before the current rules, and has never written.
+  const { names, twins } = gateways.chat;
+  const ada = gateways.messages.at(-1)?.key ?? '';
+  names.set('07'.repeat(32), '\u0430da');
+  twins.push(ada, '07'.repeat(32));
+  await other.reload();
+  await expect(lines(other, 'here is ada').locator('.by b')).toHaveText(new RegExp(`^ada · ${ada.slice(0, 4)}`));
   const late = await (await browser.newContext()).newPage();
   await openPage(late, gateways.url(2));
   await gateways.invite(late);
   await late.getByRole('textbox', { name: 'Your name' }).fill('  Gr\u0430ce ');
   await late.keyboard.press('Enter');
-  await expect(late.locator('.answer')).toContainText('The name grace is taken. Is that you?');
+  await expect(late.locator('.answer')).toContainText('A name like Gr\u0430ce is taken. Is that you?');
   await expect(late.getByRole('button', { name: 'Yes, that is me' })).toBeVisible();
-  await late.getByRole('button', { name: 'grace2' }).click();
+  await late.getByRole('button', { name: 'Gr\u0430ce2' }).click();
   await expect(title(late)).toHaveText('Lobby');
 });
 

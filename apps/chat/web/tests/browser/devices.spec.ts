@@ -1,8 +1,9 @@
 /** The door, devices and the recovery code, among real replicas that are no demonstration. */
 
+import { readFile } from 'node:fs/promises';
 import { devices, expect, type Page } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
-import { composer, createRoom, lines, openPage, post, register, title, zoneOfNoon } from '../support/page.ts';
+import { composer, createRoom, lines, openPage, post, register, takeName, title, zoneOfNoon } from '../support/page.ts';
 import { test } from '../support/private.ts';
 
 const ROOM = 'Thursday climbing';
@@ -69,11 +70,9 @@ test('a stranger is refused, the owner’s link works once, and a friend joins b
   const [ownerLink = ''] = cluster.links;
   const mira = await visit(ownerLink);
   await expect(heading(mira)).toHaveText('Join as this machine’s owner');
-  await expect(mira.locator('.hint')).toContainText('This link works only once. If this is a private window, switch');
   await look(mira, 'owner');
   await register(mira, 'Mira');
   await expect(title(mira)).toHaveText('Lobby');
-  await expect(mira.getByRole('button', { name: 'Get a recovery code' })).toBeVisible();
   await post(mira, 'anybody here?');
 
   const stranger = await visit(`${cluster.url(1)}/#lobby`, PHONE);
@@ -105,22 +104,27 @@ test('a stranger is refused, the owner’s link works once, and a friend joins b
   await ola.getByRole('textbox', { name: 'Your name' }).fill('Mira');
   await ola.keyboard.press('Enter');
   await expect(ola.getByRole('button', { name: 'No, I am Mira2' })).toBeVisible();
+  await ola.getByRole('textbox', { name: 'Your name' }).fill('mir\u0430');
+  await ola.keyboard.press('Enter');
+  await expect(ola.locator('.answer')).toHaveText('A name like mir\u0430 is taken. Is that you?');
   await look(ola, 'taken-phone');
   await press(ola, 'Yes, that is me');
   await expect(heading(ola)).toHaveText('Link this device to your account');
   await press(ola, 'Back');
-  await register(ola, 'Ola');
+  await takeName(ola, 'Ola');
+  const code = await signsOn(ola, 28);
+  await look(ola, 'recovery-phone');
+  const [download] = await Promise.all([ola.waitForEvent('download'), press(ola, 'Download')]);
+  expect((await readFile(await download.path(), 'utf8')).replaceAll(' ', '')).toContain(code);
+  await press(ola, 'I have saved it');
   await expect(lines(ola, 'anybody here?')).toBeVisible();
-  // Safari forgets, so the code is offered before the first message.
-  await expect(ola.locator('.slot')).toContainText('If you lose this device, you lose your account.');
-  await look(ola, 'keep-code-phone');
   await expect(otherTab.getByRole('button', { name: 'Your profile, Ola' })).toBeVisible();
   // The other tab stays: a request that it left behind would wait for the next visit.
   await stranger.close();
 
   // With no answer to its own questions, a page still gets the stream's proven lines.
   await post(ola, 'I am');
-  await expect(ola.locator('.slot')).toContainText(/Get notified of replies\?.*Get a recovery code/s);
+  await expect(ola.locator('.slot')).toContainText('Get notified of replies?');
   await look(ola, 'offers-phone');
   await expect(lines(mira, 'I am')).toBeVisible();
   await mira.route('**/api/v1/answers?*', (route) => route.abort());
@@ -153,6 +157,20 @@ test('a stranger is refused, the owner’s link works once, and a friend joins b
   await post(mira, inChat);
   await lines(ola).getByRole('link').click();
   await expect(dialog(ola, 'Join Crag?')).toBeVisible();
+  await press(ola, 'Not now');
+
+  // A ban from the lobby closes every public room, and the web app works without any.
+  await row(mira, 'Lobby').click();
+  await mira.locator('.by').getByRole('button', { name: 'Ola' }).first().click();
+  await press(mira, 'Ban Ola from the room');
+  await expect(mira.getByRole('dialog')).toContainText('Ola cannot read or write in any public room');
+  await press(mira, 'Ban Ola');
+  await expect(ola.locator('.silenced')).toContainText(/no longer in “Hut”\.\s+A ban from the lobby closes all public rooms/);
+  await look(ola, 'banned-phone');
+  await ola.evaluate(() => (location.hash = ''));
+  await ola.reload();
+  await expect(ola.getByText('You are not in any room.')).toBeVisible();
+  await look(ola, 'no-rooms-phone');
 });
 
 test('a second device is linked with a code, and a lost device is revoked', async ({ cluster, visit }) => {
@@ -165,6 +183,11 @@ test('a second device is linked with a code, and a lost device is revoked', asyn
   const kim = await visit(await linkOf(laptop), TABLET);
   await register(kim, 'Kim');
   await post(kim, 'seen on the laptop');
+  // A guest gets the link's room and no other.
+  await expect(kim.locator('.room-row')).toHaveText([new RegExp(ROOM)]);
+  await press(kim, 'New room');
+  await expect(kim.getByRole('radio')).toHaveAccessibleName(/^Only people I invite/);
+  await press(kim, 'Cancel');
   await expect(lines(laptop, 'seen on the laptop')).toBeVisible();
   await expect(row(laptop)).toContainText('Kim: seen on the laptop');
   await expect(row(laptop).locator('.count')).toHaveCount(0);
@@ -272,31 +295,31 @@ test('a second device is linked with a code, and a lost device is revoked', asyn
   await register(phone, 'Nell');
 });
 
-test('the recovery code restores the account, also on other machines, and its use is always reported', async ({
+test('the code from joining restores a lost phone’s account, also on other machines, and its use is reported', async ({
   cluster,
   visit,
 }) => {
   const phone = await visit(cluster.links[0] ?? '', { ...PHONE, viewport: { width: 1_280, height: 720 } });
-  await register(phone, 'Mira');
+  await takeName(phone, 'Mira');
+  // The code works although its dialog is only closed. The question about it is asked once.
+  const code = await signsOn(phone, 28);
+  await press(phone, 'Close');
   await createRoom(phone, ROOM, 'invite-only');
   await post(phone, 'a year ago');
   await phone.setViewportSize(PHONE.viewport);
+  await expect(phone.locator('.slot')).toContainText('Save a recovery code?');
+  await look(phone, 'code-question-phone');
+  await press(phone, 'No');
+  // K14: the room's pin lets a recovered device write there without a question.
+  const pins = () => Object.entries(localStorage).filter(([name]) => name.startsWith('outvote.pins.'));
+  await expect.poll(async () => String(await phone.evaluate(pins))).toContain(new URL(phone.url()).hash.slice(1));
   await phone.reload();
-  await press(phone, 'Get a recovery code');
-  await signsOn(phone, 28);
-  await look(phone, 'recovery-phone');
-  await press(phone, 'I have written it down');
-  await expect(phone.getByRole('dialog')).toBeHidden();
-  await expect(phone.locator('.slot')).not.toContainText('If you lose this device');
-  // A code works although its dialog was only closed, but the reminder returns.
   await press(phone, /^Back to the rooms/);
   await press(phone, /^Your profile/);
-  await press(phone, /^Recovery code/);
-  await press(phone, 'Make a new code');
-  const code = await signsOn(phone, 28);
+  await expect(dialog(phone, 'Your profile')).toContainText('Created today');
+  await expect(phone.locator('main .slot')).not.toContainText('recovery code');
   await press(phone, 'Close');
   await row(phone).click();
-  await expect(phone.locator('.slot')).toContainText('If you lose this device');
   expect(await phone.evaluate(() => JSON.stringify([localStorage, sessionStorage]))).not.toContain(code);
   const [context, address] = [phone.context(), phone.url()];
   await phone.close();

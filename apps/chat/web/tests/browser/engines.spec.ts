@@ -74,6 +74,7 @@ async function joining({ cluster, all }: World): Promise<void> {
     await browser.goTo(`https://${HOST}/${links.get(browser)}`);
     await browser.type('[aria-label="Your name"]', browser.name);
     await browser.press('', 'form .btn.main');
+    await browser.press('I have saved it');
     await write(browser, `hello from ${browser.name}`);
   });
   await readAll(all, 'hello from');

@@ -217,7 +217,7 @@ test('once a pending request is committed, its room opens or its message appears
   }
   await page.getByRole('button', { name: 'New room' }).click();
   await page.getByLabel('Name', { exact: true }).fill('attic');
-  await page.getByRole('radio', { name: 'Everybody here' }).check();
+  await page.getByRole('radio', { name: 'Everybody in the lobby' }).check();
   await page.getByRole('button', { name: 'Create room' }).click();
   await expect(page.getByRole('button', { name: 'Create room' })).toBeDisabled();
   await expectUnanswered(page, 1);

@@ -150,7 +150,7 @@ test('a display name and a picture are shown with the unique name, and odd ones 
   await mia.locator('dialog input[type=file]').setInputFiles(huge);
   await expect(alertOf(mia)).toContainText('This file is too large (31.0 MB).');
   for (const [name, error] of [
-    ['Т0m', 'This looks like “Tom”'],
+    ['Т0m', 'This name looks like another user'],
     ['Mia (@Ada)', 'cannot contain an at sign'],
   ] as const) {
     await mia.getByLabel('Display name').fill(name);
@@ -428,6 +428,7 @@ test('a device that has switched read marks off follows another that switches th
 
 // G77, G79
 test('a vote after the deadline is refused, and the saved result is verified offline', async () => {
+  await ada('invite', 'lobby', 'Tom');
   await Promise.all([openRoom(mia, 'lobby'), openRoom(tom, 'lobby')]);
   const kim = await Client.register(cluster.url(0), 'Kim', await lobbyLink(cluster.url(0)));
   // The dialog takes whole minutes, so another client opens a poll that ends sooner.

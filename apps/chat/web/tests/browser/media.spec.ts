@@ -424,7 +424,6 @@ async function signOut({ mira }: World): Promise<void> {
   const questions: string[] = [];
   mira.on('dialog', (dialog) => questions.push(dialog.type()));
   await press(mira, /^Sign out/);
-  await mira.getByRole('checkbox').check();
   await press(mira, 'Sign out');
   await expect(mira.getByRole('heading', { name: 'This chat is by invitation' })).toBeVisible();
   expect(questions, 'the user cannot stay on the signed-out page').toEqual([]);

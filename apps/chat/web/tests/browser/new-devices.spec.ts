@@ -112,7 +112,7 @@ test('a recovered browser writes only in rooms that were confirmed, and reports 
     await page.getByRole('button', { name: /^Your profile/ }).click();
     await page.getByRole('button', { name: /recovery code/i }).click();
     await press(page, 'Make a new code');
-    await press(page, 'I have written it down');
+    await press(page, 'I have saved it');
     await expect(page.locator('.signs')).toHaveCount(0);
     await page.reload();
     await post(page, 'with a new code');

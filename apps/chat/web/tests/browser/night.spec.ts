@@ -83,6 +83,17 @@ async function expectShown({ browsers, kim }: World, rows: string, texts: readon
   await expect(kim.locator(`${rows} .words`)).toHaveText(texts);
 }
 
+/** Kim may read the room, but has left it, and so is not a member when the night begins. */
+async function onlyRead(cluster: PrivateCluster, kim: Page, room: string): Promise<void> {
+  await ada(cluster, 'invite', room, 'Kim');
+  await tab.openRoom(kim, room);
+  await tab.title(kim).click();
+  await kim.getByRole('button', { name: 'Leave the room' }).click();
+  await kim.getByRole('button', { name: 'Leave', exact: true }).click();
+  await expect(kim.locator('.app')).toHaveAttribute('data-at', 'list');
+  await tab.openRoom(kim, room);
+}
+
 async function enter({ cluster, browsers, kim }: World, room: string, isFirst: boolean): Promise<void> {
   for (const [id, browser] of browsers.entries()) {
     const link = await invitation(cluster, room);
@@ -90,11 +101,11 @@ async function enter({ cluster, browsers, kim }: World, room: string, isFirst: b
       await browser.goTo(`https://${HOSTS[id]}/${link}`);
       await (isFirst ? browser.type('[aria-label="Your name"]', browser.name) : undefined);
       await browser.press(isFirst ? '' : 'Join', isFirst ? 'form .btn.main' : '.btn.main');
+      await (isFirst ? browser.press('I have saved it') : undefined);
       await browser.find('main h1', room === 'lobby' ? 'Lobby' : room);
     });
   }
-  // Kim only reads the lobby, and so is not a member of it when the night begins.
-  await (isFirst ? tab.openPage(kim, `${cluster.url(0)}/${await invitation(cluster, room)}`) : tab.openRoom(kim, room));
+  await (isFirst ? tab.openPage(kim, `${cluster.url(0)}/${await invitation(cluster, room)}`) : onlyRead(cluster, kim, room));
   await (isFirst ? tab.register(kim, 'Kim') : undefined);
   for (const browser of browsers) {
     await inEach([browser], async () => {

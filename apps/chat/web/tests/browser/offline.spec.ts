@@ -157,7 +157,6 @@ async function signOut(page: Page): Promise<void> {
   await press(page, /^Back to the rooms/);
   await press(page, /^Your profile/);
   await press(page, /^Sign out/);
-  await page.getByRole('checkbox').check();
   await press(page, 'Sign out');
   await expect(page.getByRole('heading', { name: 'This chat is by invitation' })).toBeVisible();
   expect(await savedText(page)).toBe('[]');

@@ -125,9 +125,10 @@ test('a guest on a phone sees the inviter and the room’s new name, swipes to r
   await expect(guest.getByRole('button', { name: 'No, I am Mira2' })).toBeVisible();
   expect(await complaints(guest)).toEqual([]);
   await register(guest, 'Sam');
-  // The link has the title of its day. The first line that the guest can read brings today's.
-  await post(host, 'Who has the rope?');
+  // The guest repeats the link's old title under her new key, and the host's page corrects it.
+  await post(guest, 'Hello');
   await expect(title(guest)).toHaveText('Thursday climbing');
+  await post(host, 'Who has the rope?');
 
   const line = lines(guest, 'Who has the rope?').first();
   const devtools = await guest.context().newCDPSession(guest);

@@ -29,6 +29,7 @@ const QUERIES = [
   'my devices',
   'seals',
   'user profiles',
+  'twins',
   ...SELDOM,
 ];
 const ROUTES = [...QUERIES, 'statements', 'live statements', 'live entries', 'receipts', 'submit', 'blobs'];

@@ -34,7 +34,7 @@ test.afterEach(async ({ browser }) => {
   expectNoProblems();
 });
 
-for (const version of [1, 9]) {
+for (const version of [1, 10]) {
   test(`under rules version ${version} the chat is read, and what is written waits for the upgrade`, async ({ page }) => {
     gateways.version = version;
     const submitted: string[] = [];

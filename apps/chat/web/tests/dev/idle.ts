@@ -10,7 +10,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from '@playwright/test';
 import { hideTab, noteNotifications } from '../support/hidden.ts';
-import { composer } from '../support/page.ts';
+import { composer, register } from '../support/page.ts';
 import { PrivateCluster } from '../support/private.ts';
 
 /** The default covers the slowest periodic request, which is made every five minutes. */
@@ -43,8 +43,7 @@ try {
   for (const [id, page] of [idle, writer].entries()) {
     page.setDefaultTimeout(120_000);
     await page.goto(cluster.links[id] ?? '');
-    await page.getByRole('textbox', { name: 'Your name' }).fill(`person ${id}`);
-    await page.keyboard.press('Enter');
+    await register(page, `person ${id}`);
     await composer(page).waitFor();
   }
   await hideTab(idle);

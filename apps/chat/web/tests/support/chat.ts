@@ -7,6 +7,7 @@ import { fromHex, Reader, toHex, Writer } from 'outvote-client/encoding';
 import type { Answer } from 'outvote-client/test-support/protocol';
 import { digest } from 'outvote-client/verify';
 import { decodeContent } from '../../src/lib/chat/content.ts';
+import { skeletonOf } from '../../src/lib/text/lookalike-names.ts';
 
 export const POSITION = 2;
 const MOST = 1 << 20;
@@ -27,6 +28,8 @@ export type Shown = {
 export type Room = { access: 'public' | 'invite-only'; owner: string; members: Set<string>; direct: boolean };
 type Outcome = { answer: Answer; message: Shown | null };
 
+const refused = (code: string, message: string): Outcome => ({ answer: { refused: { code, message } }, message: null });
+
 /** The agreed time of a block, unless a test sets the clock. */
 export function timeOf(sequence: number): bigint {
   return 1_790_000_000_000_000n + BigInt(sequence);
@@ -36,6 +39,8 @@ export class Chat {
   readonly messages: Shown[] = [];
   readonly names = new Map<string, string>();
   readonly rooms = new Map<string, Room>();
+  /** The users whose names looked alike before the rules refused such names. */
+  readonly twins: string[] = [];
 
   /** The index of a room's next message. */
   next(room: string): number {
@@ -54,15 +59,16 @@ export class Chat {
     const room = this.rooms.get(name);
     switch (number) {
       case 0:
-      case 10:
-        if ([...this.names].some(([key, other]) => other === name && key !== author)) {
-          return {
-            answer: { refused: { code: 'name-taken', message: `the name "${name}" belongs to another key: take another name` } },
-            message: null,
-          };
+      case 10: {
+        const others = [...this.names].filter(([key]) => key !== author).map(([, other]) => other);
+        if (others.includes(name)) {
+          return refused('name-taken', `the name "${name}" belongs to another key: take another name`);
+        } else if (others.some((other) => skeletonOf(other) === skeletonOf(name))) {
+          return refused('name-too-similar', "this name looks like another user's name or display name");
         }
         this.names.set(author, name);
         return done;
+      }
       case 1:
         this.rooms.set(name, {
           access: reader.u8() === 0 ? 'public' : 'invite-only',

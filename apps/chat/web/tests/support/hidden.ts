@@ -19,9 +19,16 @@ export async function noteNotifications(page: Page): Promise<{ body: string; atM
   await page.addInitScript(() => {
     function Noted(_: string, { body }: { body: string }) {
       (window as unknown as { notified: (body: string) => void }).notified(body);
-      return { close: () => undefined };
+      const notification = { close: () => undefined };
+      Reflect.set(window, 'lastNotification', notification);
+      return notification;
     }
     Reflect.set(window, 'Notification', Object.assign(Noted, { permission: 'granted' }));
   });
   return shown;
+}
+
+/** Presses the newest notification that `noteNotifications` has collected. */
+export async function pressNotification(page: Page): Promise<void> {
+  await page.evaluate(() => (Reflect.get(window, 'lastNotification') as { onclick(): void }).onclick());
 }

@@ -79,10 +79,21 @@ export const waiting = (page: Page): Locator => page.locator('li[data-state]');
 export const title = (page: Page): Locator => page.locator('h1 bdi');
 
 /** Takes a name, which leads into the lobby, or into the room that the address names. */
-export async function register(page: Page, name: string): Promise<void> {
+export async function takeName(page: Page, name: string): Promise<void> {
   await page.getByRole('textbox', { name: 'Your name' }).fill(name);
   await page.keyboard.press('Enter');
   await expect(page.locator('.app')).toBeVisible();
+}
+
+/**
+ * Takes a name and saves the recovery code, whose dialog appears together with the chat. The demo
+ * and the made-up cluster offer none.
+ */
+export async function register(page: Page, name: string): Promise<void> {
+  await takeName(page, name);
+  if (await page.locator('dialog.recovery').count()) {
+    await page.getByRole('button', { name: 'I have saved it' }).click();
+  }
 }
 
 /** A request of one `SetEncryptionKey`: session, nonce and count, its author, and its length. */
@@ -105,7 +116,7 @@ export async function settleIn(page: Page, name: string): Promise<void> {
 export async function createRoom(page: Page, room: string, access: 'public' | 'invite-only' = 'public'): Promise<void> {
   await page.getByRole('button', { name: 'New room' }).click();
   await page.getByLabel('Name', { exact: true }).fill(room);
-  await page.getByRole('radio', { name: access === 'public' ? 'Everybody here' : 'Only people I invite' }).check();
+  await page.getByRole('radio', { name: access === 'public' ? 'Everybody in the lobby' : 'Only people I invite' }).check();
   await page.getByRole('button', { name: 'Create room' }).click();
   await expect(page.getByRole('dialog')).toBeHidden();
   await expect(title(page)).toHaveText(room, { ignoreCase: true });

@@ -45,6 +45,7 @@ const QUERIES: Record<number, string> = {
   229: 'user profiles',
   230: 'picture',
   231: 'poll',
+  232: 'twins',
 };
 /** Digits of a signed query before the query in it: its number, who, when, and a length. */
 const SIGNED_HEAD = 2 * (1 + 32 + 8 + 4);

@@ -99,6 +99,8 @@ export class Queries {
         return new Writer().u8(153).u32(0);
       case 229:
         return new Writer().u8(229).u32(0).u64(0n);
+      case 232:
+        return new Writer().u8(232).list(this.#chat.twins, key);
       case 31:
         return new Writer().u8(158).u64(0n).u8(0);
       case 32:

@@ -5,13 +5,13 @@ import test from 'node:test';
 import { toHex, Writer } from 'outvote-client/encoding';
 import type { EntryPage } from '../../src/lib/chat/responses.ts';
 import { encodeContent, FIRST_NOTE } from '../../src/lib/chat/content.ts';
+import { deleteRemainingEdits } from '../../src/lib/chat/deleted-edits.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { transcript } from '../../src/lib/chat/export-format.ts';
 import { findDate, startOfDayUs } from '../../src/lib/chat/find-date.ts';
 import type { Range } from '../../src/lib/chat/queries.ts';
 import type { ChatSource } from '../../src/lib/chat/source.ts';
 import type { MessageItem } from '../../src/lib/chat/timeline.ts';
-import type { Chat } from '../../src/state/chat.svelte.ts';
 import { loadQuoted } from '../../src/state/old-quotes.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
 import { Room } from '../../src/state/room.svelte.ts';
@@ -176,19 +176,29 @@ test('a reaction whose key arrives after the scan is applied then', async () => 
   assert.deepEqual([message(10).text, message(10).reactions.length], ['line 10', 1]);
 });
 
-test('deleting an old message also deletes the edits that were not loaded', async () => {
-  const { remove } = await import('../../src/state/moderation.ts');
-  const { room, source, put, message } = encryptedRoom(3_000);
+test('the edits of a deleted message are deleted, however often the connection fails', async () => {
+  const { source, world, put, hide } = encryptedRoom(3_000);
   put(2_000, edit(10, 'edited'));
-  await room.refresh();
-  await room.jumpTo(10);
-  const hidden: number[] = [];
-  await new Promise<void>((resolve) => {
-    const send = ({ index }: { index: number }) => ({ end: hidden.push(index) === 2 && resolve() });
-    void remove({ source, sender: { send }, encryption: { isRoomEncrypted: () => true } } as unknown as Chat, room, message(10));
-    room.closeWindow();
-  });
-  assert.deepEqual(hidden, [10, 2_000]);
+  put(2_500, edit(10, 'deleted already'));
+  put(2_600, edit(11, 'of a message that stays'));
+  [10, 2_500].forEach(hide);
+  const notes = { 'due.1': '{"room":"r","index":10}', 'due.2': '{"room":"r","index":11}' };
+  const storage = {
+    getItem: (name: keyof typeof notes) => notes[name],
+    removeItem: (name: string) => Reflect.deleteProperty(notes, name),
+  };
+  Object.assign(globalThis, { localStorage: Object.setPrototypeOf(notes, storage) });
+  const asked: number[] = [];
+  const attempt = async (isDeleted: boolean) => {
+    await deleteRemainingEdits(source, 'due.', ({ index }) => (asked.push(index), Promise.resolve(isDeleted)));
+    return Object.keys(notes);
+  };
+  world.isOffline = true;
+  assert.deepEqual(await attempt(true), ['due.1', 'due.2']);
+  world.isOffline = false;
+  assert.deepEqual(await attempt(false), ['due.1']);
+  assert.deepEqual(await attempt(true), []);
+  assert.deepEqual(asked, [2_000, 2_000]);
 });
 
 test('a date is found with a few requests, by the original time of imported messages', async () => {

@@ -165,7 +165,7 @@ test('K4: a page that was just loaded writes under no key that a struck-off devi
   const lists = { known: known.get.bind(known), of: (person: string) => Promise.resolve(known.set(person, second).get(person)) };
   const chat = {
     encryption: visit({ lists }),
-    source: { version: 10 },
+    source: { version: 11 },
     devices: { addedMs: null },
     committee: { cluster: new Uint8Array(32) },
   };

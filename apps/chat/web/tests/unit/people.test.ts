@@ -13,8 +13,8 @@ import { HOUR_US, NO_END_US } from '../../src/lib/chat/restrictions.ts';
 import { systemMessageOf } from '../../src/lib/chat/system-messages.ts';
 import { encodeOperation, type Role } from '../../src/lib/chat/operations.ts';
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
-import type { Appearance } from '../../src/lib/chat/rooms.ts';
-import { iconTextOf } from '../../src/lib/chat/titles.ts';
+import type { Appearance, RoomInfo } from '../../src/lib/chat/rooms.ts';
+import { iconTextOf, shownTitle } from '../../src/lib/chat/titles.ts';
 import { namesOf, ownMachine } from '../../src/lib/committee/machine-names.ts';
 import { Swipe } from '../../src/lib/browser/swipe.ts';
 import { Appearances } from '../../src/state/appearances.svelte.ts';
@@ -109,4 +109,17 @@ test('titles are asked for again after anything but a message, and after a failu
   assert.deepEqual(await after(4, 3), ['Loft', 2]);
   assert.deepEqual(await after(5, 3), ['Loft', 1]);
   assert.deepEqual(await after(5, 3), ['Roof', 0]);
+});
+
+test('a public room cannot pass for a private room or a direct message', () => {
+  const closed = [
+    { name: 'surprise party', access: 'invite-only', direct: null },
+    { name: '@direct', access: 'invite-only', direct: { key: 'aa', name: 'Ada' } },
+  ] as RoomInfo[];
+  const naming = { people: { shown: () => '' }, rooms: { list: closed, appearances: { of: () => undefined } } };
+  const shown = (name: string) => shownTitle(naming, { name, access: 'public', direct: null });
+  for (const name of ['Surprise party', 'surprise-p\u0430rty!', 'ada']) {
+    assert.equal(shown(name), `Public room: ${name}`);
+  }
+  assert.equal(shown('Garden party'), 'Garden party');
 });

@@ -18,7 +18,7 @@ test('every error code of the chat has a translation', () => {
   const source = ['mod', 'devices', 'sealed'].map((name) => readFileSync(`../core/src/formats/refusal/${name}.rs`, 'utf8'));
   const codes = [...source.join('').matchAll(/=> "([a-z-]+)",/g)].map((match) => match[1]);
   assert.ok(codes.length > 30, 'the codes are read from the Rust source');
-  // The messages about polls, pictures and similar names are written for users, and are shown unchanged.
+  // The messages about polls, pictures and similar names are written for users, and stay as is.
   const clear = ['bad-poll', 'no-such-poll', 'poll-closed', 'poll-open', 'bad-vote', 'poll-is-final', 'bad-picture'];
   clear.push('poll-exists', 'name-too-similar');
   for (const code of codes.filter((code) => !clear.includes(code ?? ''))) {

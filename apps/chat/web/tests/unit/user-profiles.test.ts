@@ -41,14 +41,12 @@ test('profiles have the bytes of the vectors', () => {
   assert.deepEqual(readUserProfiles(bytesOf(vectors.profiles_response)), { profiles: [profile], newest: 3 });
 });
 
-test('G85: a display name that imitates somebody, or could fake a unique name, is refused', () => {
-  const problem = (name: string) => displayNameProblem(name, ['tom', 'Ada Lovelace', '']);
-  ['Tom', 'Т0m', 'ada Iovelace', 'Adá Lovelace'].forEach((name) => assert.match(problem(name), /somebody else’s name/));
-  ['Eve (@tom)', 'Eve ＠tom', 'Eve ﹫tom'].forEach((name) => assert.match(problem(name), /at sign/));
-  assert.match(problem('Eve\u202e'), /invisible characters/);
-  assert.match(problem('é'.repeat(33)), /too long/);
-  assert.match(problem('Eve · 7f3a'), /Remove that ending/);
-  ['Tom B.', 'שרה', 'Eve 👩‍👧'].forEach((name) => assert.equal(problem(name), ''));
+test('G85: a display name that could fake a unique name is refused', () => {
+  ['Eve (@tom)', 'Eve ＠tom', 'Eve ﹫tom'].forEach((name) => assert.match(displayNameProblem(name), /at sign/));
+  assert.match(displayNameProblem('Eve\u202e'), /invisible characters/);
+  assert.match(displayNameProblem('é'.repeat(33)), /too long/);
+  assert.match(displayNameProblem('Eve · 7f3a'), /Remove that ending/);
+  ['Tom B.', 'שרה', 'Eve 👩‍👧'].forEach((name) => assert.equal(displayNameProblem(name), ''));
 });
 
 test('G85: nobody can pose as a friend with a display name, or with a unique name that looks like a pair', () => {

@@ -4,7 +4,7 @@
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
 
-  /** A reminder about the user's devices, shown while the status line reports no problem. */
+  /** A reminder of an unused device, shown while the status line reports no problem. */
   const { devices } = getChat();
   let { inactiveDevice } = $derived(devices);
 </script>
@@ -16,9 +16,4 @@
   </span>
   <button class="link" onclick={() => (view.dialog = { kind: 'remove-device', key })}>Remove it</button>
   <button class="link wide" onclick={() => devices.keepInactiveDevice(key)}>Keep</button>
-{:else if devices.wantsCode}
-  <span>
-    {devices.others.length === 0 ? 'If you lose this device, you lose your account.' : 'You have no recovery code yet.'}
-  </span>
-  <button class="link" onclick={() => (view.dialog = { kind: 'recovery' })}>Get a recovery code</button>
 {/if}

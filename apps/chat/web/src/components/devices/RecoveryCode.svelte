@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { saveBytes } from '../../lib/browser/save.ts';
   import { newRecoveryCode } from '../../lib/devices/codes.ts';
   import { escapeName } from '../../lib/text/escape.ts';
   import { baseUrl } from 'outvote-client/browser';
@@ -39,6 +40,15 @@
     then();
   }
 
+  function download() {
+    const text = [
+      `The recovery code of ${chat.name}:`,
+      code.match(/.{4}/g)?.join(' '),
+      `To restore the account, open ${baseUrl()} and press “Use a recovery code”.`,
+    ];
+    saveBytes(`${text.join('\n\n')}\n`, 'outvote-recovery-code.txt', 'text/plain;charset=utf-8');
+  }
+
   if (old === undefined) {
     void activate();
   }
@@ -63,16 +73,27 @@
     <CodeDisplay signs={code} kind="long" />
     <p>If you lose all your devices, this code restores your account, your rooms and your messages.</p>
     <p class="print">Open {baseUrl()}, and press “Use a recovery code”.</p>
-    <p class="screen">Keep it on paper. Anyone who finds it can take over your account, so it is shown only now.</p>
+    <p class="screen">
+      Keep it away from this device: on paper, or in a password manager. Anyone who finds it can take over your account, so it is
+      shown only now.
+    </p>
     {#if isTooNew}
       <p class="screen">
         It protects you against a thief only after seven days, because you have more than one device. Until then, anyone who
         steals one of them can remove this code permanently.
       </p>
     {/if}
-    <div class="ends">
+    <div class="ends save">
+      <button class="btn" onclick={() => saved(download)}>Download</button>
       <button class="btn" onclick={() => saved(() => print())}>Print</button>
-      <button class="btn main" onclick={() => saved(() => view.dismiss())}>I have written it down</button>
+      <button class="btn main" onclick={() => saved(() => view.dismiss())}>I have saved it</button>
     </div>
   {/if}
 </Dialog>
+
+<style>
+  .save {
+    flex-wrap: wrap;
+    white-space: nowrap;
+  }
+</style>

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { escapeName } from '../../lib/text/escape.ts';
-  import { isInstalled, storageEvictingBrowser } from '../../lib/browser/home-screen.ts';
+  import { storageEvictingBrowser } from '../../lib/browser/home-screen.ts';
   import { list } from '../../lib/text/english.ts';
   import { getChat } from '../../state/context.ts';
   import SafariHint from './SafariHint.svelte';
@@ -10,14 +10,8 @@
    * key that was already lost.
    */
   let { isReturning = false }: { isReturning?: boolean } = $props();
-  const { key, devices, committee, invitationFlow } = getChat();
+  const { key, devices } = getChat();
   const lost = list(devices.lostNames.map(escapeName));
-  const evictingBrowser = storageEvictingBrowser(navigator);
-  // A page cannot tell whether its window is private, only that its storage is not guaranteed.
-  // An installed app never runs in a private window.
-  let mayBePrivate = $derived(
-    !devices.isPersistent && !committee.demo && !isInstalled() && (!isReturning || evictingBrowser !== null),
-  );
 </script>
 
 {#if key.isStandIn && !isReturning}
@@ -27,7 +21,7 @@
   </p>
 {:else if !key.isKeyPersistent}
   <p class="hint">
-    This window cannot store anything, so you lose your account when you close it. Open the chat in an ordinary window, and allow
+    This window cannot store anything, so it signs you out when you close it. Open the chat in an ordinary window, and allow
     cookies for it.
   </p>
 {:else if lost !== '' && !isReturning}
@@ -35,22 +29,6 @@
     You were <bdi>{lost}</bdi> here, but this browser has deleted your key. Link this device from another one, or press “Use a recovery
     code” and use your recovery code. Without either, you need a new name.
   </p>
-{:else if evictingBrowser !== null}
-  <div class="hint">
-    <p><SafariHint /></p>
-    {#if mayBePrivate}<p>{@render privateWindow()}</p>{/if}
-  </div>
-{:else if mayBePrivate}
-  <p class="hint">{@render privateWindow()}</p>
+{:else if storageEvictingBrowser(navigator) !== null}
+  <p class="hint"><SafariHint /></p>
 {/if}
-
-{#snippet privateWindow()}
-  {#if invitationFlow.isOwnerLink}This link works only once.{/if}
-  If this is a private window, switch to an ordinary one, or you will lose your account when you close it.
-{/snippet}
-
-<style>
-  p + p {
-    margin-top: var(--s2);
-  }
-</style>

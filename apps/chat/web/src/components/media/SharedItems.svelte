@@ -55,8 +55,6 @@
             </li>
           {/each}
         </ul>
-      {:else if share.files.length > 0}
-        <p>This chat does not support files yet. Ask its operators to upgrade it.</p>
       {/if}
       <fieldset>
         <legend>Choose a room</legend>

@@ -8,6 +8,7 @@
   import { deadline, fullTime } from '../../lib/text/times.ts';
   import { getChat } from '../../state/context.ts';
   import { now } from '../../state/now.svelte.ts';
+  import { castDemoVote } from '../../state/polls/demo-poll.ts';
   import { TOO_LATE, votingOf } from '../../state/polls/voting.svelte.ts';
   import type { Room } from '../../state/room.svelte.ts';
   import { view } from '../../state/view.svelte.ts';
@@ -29,6 +30,10 @@
   let chosen = $derived(voting.pending === null ? (counted < 0 ? null : counted) : voting.pending.choice);
   let isClosed = $derived(isPast || ballots.isFinal);
   let lastVote = $derived(item.lastVote);
+  /** G82: a change of the room's members can free a place. */
+  let lastChange = $derived(
+    poll.choices.some(({ places }) => places > 0) && room.entries.recent.findLast(({ kind }) => kind === 'change')?.index,
+  );
   /** True if the count can change without a new vote. */
   let isUnsettled = $derived(voting.isBehind || ballots.lockedCount > 0 || (isPast && !ballots.isFinal));
   let doubts = $derived(doubtsOf(ballots.votes ?? []));
@@ -59,13 +64,14 @@
   });
   // G81: an entry with the poll's vote tag is only the cue to ask. The count comes from the query.
   $effect(() => {
-    void [lastVote, chat.cluster.connectionCount, isUnsettled && [item, now.ms]];
+    void [lastVote, lastChange, chat.cluster.connectionCount, isUnsettled && [item, now.ms]];
     untrack(() => void voting.refresh());
   });
   $effect(() => {
     const { waiting } = chat.sender;
     untrack(() => voting.adopt(waiting));
   });
+  $effect(() => untrack(() => castDemoVote(chat, room, poll, voting)));
   $effect(() => {
     const all = voters.flat();
     untrack(() => all.forEach(({ key, author }) => chat.people.noteName(key, author)));

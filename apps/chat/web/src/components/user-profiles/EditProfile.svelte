@@ -3,6 +3,7 @@
   import { wellFormed } from 'outvote-client/encoding';
   import { sentence } from '../../lib/text/english.ts';
   import { escapeName, typedName } from '../../lib/text/escape.ts';
+  import { displayNameProblem } from '../../lib/user-profiles/display-name.ts';
   import { prepareProfilePicture } from '../../lib/user-profiles/picture.ts';
   import { getChat } from '../../state/context.ts';
   import { heldChange } from '../../state/held-change.svelte.ts';
@@ -60,7 +61,7 @@
     if (!(await heldChange.untilConnected(chat))) {
       return;
     }
-    errorText = change.displayName ? await target.checkDisplayName(displayName) : '';
+    errorText = change.displayName ? displayNameProblem(displayName) : '';
     if (errorText === '' && Object.keys(change).length > 0) {
       errorText = await target.change(change);
     }

@@ -5,7 +5,7 @@ import { BorshError, bytesOf, fromHex, Reader, toHex, Writer } from 'outvote-cli
 import { MAX_MEMBERS } from 'outvote-client/verify';
 import { type DeviceList, writeList } from '../devices/list.ts';
 import { type EncryptionOperation, writeEncryptionOperation } from '../encryption/operations.ts';
-import { BLOB_ID_BYTES, contentOfText } from './content.ts';
+import { BLOB_ID_BYTES, contentOfText, type MessageAddress } from './content.ts';
 
 export type Access = 'public' | 'invite-only';
 export type Role = 'member' | 'moderator' | 'owner';
@@ -237,6 +237,13 @@ export function decodeWritten(bytes: Uint8Array): Written | null {
     const post = { room, notify: reader.list(MAX_MENTIONS, (list) => toHex(list.fixed(32))), content: reader.blob(MAX_BYTES) };
     return number === NUMBERS['post-blob'] ? { ...post, blob: readApprovedBlob(reader) } : post;
   });
+}
+
+/** Returns the entry that an operation deletes, or `null` for any other operation. */
+export function decodeDeletion(bytes: Uint8Array): MessageAddress | null {
+  return decoded(bytes, (number, reader) =>
+    number === NUMBERS['hide-message'] ? { room: reader.string(MAX_BYTES), index: Number(reader.u64()) } : null,
+  );
 }
 
 /** Returns true if the operation removes or bans somebody from the room, or may revoke a device. */

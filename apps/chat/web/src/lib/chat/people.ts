@@ -27,6 +27,9 @@ export class People {
   readonly #asked = new Set<string>();
   /** The keys of users with lookalike names, grouped by the result of `skeletonOf`. */
   readonly #bySkeleton = new Map<string, readonly string[]>();
+  /** The users whose names look like another's by the chat's rules. They always have a tag. */
+  #twins: readonly string[] = [];
+  #twinsPlace = '';
   readonly #forms = new Map<string, NameForms>();
   /** The display names from the users' profiles, by key. */
   #displayNames = new Map<string, string>();
@@ -46,8 +49,20 @@ export class People {
   /** Loads the names that earlier visits have verified in this cluster. */
   recall(cluster: string): void {
     this.#prefix = `outvote.names.${cluster}.`;
+    this.#twinsPlace = `outvote.twins.${cluster}`;
+    this.#twins = (readSetting(this.#twinsPlace) as string[] | null) ?? [];
     for (const place of Object.keys(localStorage).filter((one) => one.startsWith(this.#prefix))) {
       this.verify(place.slice(this.#prefix.length), String(readSetting(place)));
+    }
+  }
+
+  /** Stores the twins, so that the next visit shows their tags from the start. */
+  noteTwins(keys: readonly string[]): void {
+    const added = keys.filter((key) => !this.#twins.includes(key));
+    if (added.length > 0) {
+      this.#twins = [...this.#twins, ...added];
+      saveSetting(this.#twinsPlace, this.#twins);
+      this.#news.value = {};
     }
   }
 
@@ -145,8 +160,9 @@ export class People {
       return '';
     }
     const { escaped, skeleton, isTagged } = this.#skeleton(name);
-    const others = (this.#bySkeleton.get(skeleton) ?? []).filter((other) => other !== key);
-    return isTagged || skeleton.includes('@') || others.length > 0 ? tagged(escaped, key, others) : escaped;
+    const isTwin = this.#twins.includes(key);
+    const others = [...(this.#bySkeleton.get(skeleton) ?? []), ...(isTwin ? this.#twins : [])].filter((other) => other !== key);
+    return isTwin || isTagged || skeleton.includes('@') || others.length > 0 ? tagged(escaped, key, others) : escaped;
   }
 
   /** Replaces all display names. An empty one means that the user has none. */

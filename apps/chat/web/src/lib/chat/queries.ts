@@ -28,6 +28,7 @@ export type Query =
   | { kind: 'offer'; key: Uint8Array }
   | { kind: 'titles' | 'seals'; rooms: readonly string[] }
   | { kind: 'hosts' }
+  | { kind: 'twins' }
   | { kind: 'user-profiles'; after: number }
   | { kind: 'picture'; person: string }
   | { kind: 'poll'; room: string; index: number; after: number }
@@ -123,6 +124,8 @@ export function encodeQuery(query: Query): Uint8Array {
         .bytes();
     case 'hosts':
       return Uint8Array.of(19);
+    case 'twins':
+      return Uint8Array.of(232);
     case 'user-profiles':
       return place(new Writer().u8(229), query.after).bytes();
     case 'picture':

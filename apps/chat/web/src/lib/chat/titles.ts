@@ -3,6 +3,7 @@
 import { withoutChoices } from '../polls/format.ts';
 import { withIsolatedMentions } from '../text/direction.ts';
 import { escapeName } from '../text/escape.ts';
+import { skeletonOf } from '../text/lookalike-names.ts';
 import type { Content, File } from './content.ts';
 import type { People } from './people.ts';
 import { hasRandomName, LOBBY, type Appearance, type RoomInfo } from './rooms.ts';
@@ -18,15 +19,33 @@ type Naming = {
   rooms: { list: readonly RoomInfo[]; appearances: { of(room: string): Appearance | undefined } };
 };
 
+/** The results of `likenessOf`, because the room list compares all pairs of titles. */
+const likenesses = new Map<string, string>();
+
+/** Returns a form that is equal for titles which differ in case, punctuation or homoglyphs. */
+function likenessOf(title: string): string {
+  const likeness = likenesses.get(title) ?? skeletonOf(title).replace(/[\p{P}\p{Z}]/gu, '');
+  likenesses.set(title, likeness);
+  return likeness;
+}
+
+function privateTitles({ list, appearances }: Naming['rooms']): Set<string> {
+  const closed = list.filter(({ access }) => access !== 'public');
+  return new Set(closed.map((room) => likenessOf(titleOf(room, appearances.of(room.name)))));
+}
+
 /**
  * Returns a room's display title. A direct message room is named after the other user, with a key
- * tag if that name is ambiguous.
+ * tag if that name is ambiguous. A public room that could be taken for a private one says so first.
  */
 export function shownTitle({ people, rooms }: Naming, room: Pick<RoomInfo, 'name' | 'direct'> & Partial<RoomInfo>): string {
   if (room.direct !== null) {
     return people.shown(room.direct.key, room.direct.name);
   }
   const [title, plain] = [titleOf(room, rooms.appearances.of(room.name)), titleOf(room)];
+  if (room.access === 'public' && privateTitles(rooms).has(likenessOf(title))) {
+    return `Public room: ${title}`;
+  }
   // Titles are not unique, so outsiders also see the name, and later private rooms get a number.
   const isEarlier = (other: RoomInfo) =>
     other.createdUs < (room.createdUs ?? 0) &&

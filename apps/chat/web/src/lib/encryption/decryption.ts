@@ -127,9 +127,10 @@ async function openOne(encryption: Context, room: EncryptedRoom, entry: Entry, n
     return entry.index < room.floor ? ignored(entry) : entry.isHidden ? { ...entry, content: entry.content.slice(0, 2) } : entry;
   }
   const line = readEncrypted(bytesOf(entry.content));
-  const list = number === undefined ? null : listIn(room.checked, number, entry.key);
   const isVote = votedPoll(entry) !== null;
-  if (line === null || number === undefined || (list === null && !isVote)) {
+  // A vote has its poll's key, which may be older than the voter's place on the roster.
+  const list = isVote ? 0 : number === undefined ? null : listIn(room.checked, number, entry.key);
+  if (line === null || number === undefined || list === null) {
     return ignored(entry);
   }
   const key = room.keys.get(idOf(entry));
@@ -143,7 +144,7 @@ async function openOne(encryption: Context, room: EncryptedRoom, entry: Entry, n
   }
   const decrypted = { ...entry, secret: toHex(secret), salt: saltOf(entry) };
   // K10: the signing device must be on the author's device list.
-  const isVerified = list !== null && (await encryption.devices.isDeviceOf(entry.key, list, toHex(opened.device)));
+  const isVerified = await encryption.devices.isDeviceOf(entry.key, list, toHex(opened.device));
   if (isVote && opened.content[0] === REACTION) {
     // G81: the vote counts either way, or linking the device later would change a closed result.
     return { ...decrypted, content: toHex(opened.content), ...(!isVerified && { isUnverified: true }) };
@@ -154,6 +155,7 @@ async function openOne(encryption: Context, room: EncryptedRoom, entry: Entry, n
   const title = readTitle(opened.content);
   const content = toHex(title === null ? opened.content : shownOf(opened.content, title));
   if (title !== null) {
+    room.lastTitled = Math.max(room.lastTitled, number);
     encryption.marks.noteTitle(room.name, { ...title, index: entry.index, rotation: number });
   }
   const decoded = room.name.startsWith('@') ? decodeContent(content) : null;

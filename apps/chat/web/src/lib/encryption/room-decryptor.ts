@@ -18,7 +18,8 @@ import { EncryptedRoom, type RoomContext } from './room.ts';
 /**
  * How many of the newest key rotations are searched for a title, and how many entries after each.
  */
-const [TITLE_ROTATIONS, TITLE_WITHIN] = [8, 20];
+const TITLE_ROTATIONS = 8;
+export const TITLE_WITHIN = 20;
 /** How many of the latest synchronisation entries a newly linked device reads. */
 const FIRST_NOTES = 1_000;
 

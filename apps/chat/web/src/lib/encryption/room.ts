@@ -50,6 +50,8 @@ export class EncryptedRoom {
   seal: EncryptionState | null = null;
   /** The secrets that decrypt individual reported messages, by message index. */
   readonly reported = new Map<number, Uint8Array>();
+  /** The number of the newest rotation under which this tab has read any title. */
+  lastTitled = 0;
   readonly #checked: Cell<VerifiedRoster>;
   readonly #lie = cell('');
   readonly #chat: RoomContext;
@@ -94,6 +96,12 @@ export class EncryptedRoom {
   /** The number of the newest key rotation, or 0 before the first. */
   get number(): number {
     return this.checked.rotations.length;
+  }
+
+  /** True if the newest key has an older title than this device knows, as from a guest's link. */
+  get hasStaleTitle(): boolean {
+    const title = this.#chat.encryption.marks.of(this.name)?.title;
+    return title !== undefined && title.rotation < this.number && this.lastTitled === this.number;
   }
 
   /** The number of the oldest room key to which the user is entitled. */

@@ -4,12 +4,15 @@
  */
 
 import { concat, toHex } from 'outvote-client/encoding';
-import { encodeContent, type Poll } from '../chat/content.ts';
+import { decodeContent, encodeContent, type Poll } from '../chat/content.ts';
 import { type Entry, replayKey } from '../chat/entries.ts';
 import { votedPoll } from './format.ts';
 
 /** The reaction as which earlier clients show a vote. */
 const VOTE_SYMBOL = '\u{1f5f3}\u{fe0f}';
+
+/** The codes of the room changes "left", "removed" and "banned". */
+const DEPARTURES = [1, 3, 5];
 
 /** `choice` counts from 0, and is `null` for a retraction. */
 export type Vote = { poll: number; choice: number | null };
@@ -36,6 +39,12 @@ export function readVote(entry: Pick<Entry, 'notify' | 'content'>): Vote | null 
   return toHex(encodeVote(vote)) === entry.content ? vote : null;
 }
 
+/** G82: returns the voter whose departure this notice reports. */
+function leaverIn({ content }: Entry): string | null {
+  const notice = decodeContent(content);
+  return notice.kind === 'changed' && DEPARTURES.includes(notice.change) ? notice.person : null;
+}
+
 /** G81, G82: counts the decrypted votes of the poll at `index`, which are sorted by index. */
 export function tally({ choices, deadlineUs }: Poll, index: number, votes: readonly Entry[]): Standing[] {
   // A map keeps the order of insertion, which is the order of each choice's queue.
@@ -43,6 +52,10 @@ export function tally({ choices, deadlineUs }: Poll, index: number, votes: reado
   const copies = new Set<string | undefined>();
   for (const entry of votes) {
     const { key, author, timeUs } = entry;
+    const leaver = leaverIn(entry);
+    if (leaver !== null && choices[chosen.get(leaver)?.choice ?? -1]?.places) {
+      chosen.delete(leaver);
+    }
     const vote = readVote(entry);
     // An encrypted vote is ignored if its author has an earlier one with the same salt.
     const isRepeated = entry.salt !== undefined && copies.has(replayKey(entry));

@@ -45,10 +45,10 @@ const PREFERENCES = ['notices', 'sound', 'blocked'].map((name) => scoped(`outvot
 
 /**
  * Returns true for the items that the worker reads: preferences, the rules version, read positions,
- * announced messages, verified names, pinned device lists and the records of encrypted rooms.
+ * announced messages, verified names, twins, pinned device lists and encrypted rooms' records.
  */
 export function isShared(name: string, cluster: string): boolean {
-  const isOfCluster = /^outvote\.(seen|announced|names|lists|sealed)\./.test(name) && name.includes(cluster);
+  const isOfCluster = /^outvote\.(seen|announced|names|twins|lists|sealed)\./.test(name) && name.includes(cluster);
   return isOfCluster || PREFERENCES.includes(name) || name.startsWith('outvote.has-door.');
 }
 

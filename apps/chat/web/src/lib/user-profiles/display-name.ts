@@ -2,15 +2,15 @@
 
 import { isLine } from '../polls/format.ts';
 import { escapeName } from '../text/escape.ts';
-import { hasTagSuffix, skeletonOf } from '../text/lookalike-names.ts';
+import { hasTagSuffix } from '../text/lookalike-names.ts';
 
 const MAX_NAME_BYTES = 64;
 
 /**
  * G83, G85: returns a sentence that explains why the user cannot have this display name, or `''`.
- * `taken` has the other users' unique names and display names.
+ * The replicas compare it with other users' names.
  */
-export function displayNameProblem(name: string, taken: readonly string[]): string {
+export function displayNameProblem(name: string): string {
   if (/[@\ufe6b\uff20]/.test(name)) {
     return 'A display name cannot contain an at sign (@), because that marks the unique name.';
   } else if (escapeName(name) !== name) {
@@ -20,9 +20,5 @@ export function displayNameProblem(name: string, taken: readonly string[]): stri
   } else if (hasTagSuffix(name)) {
     return 'This name ends like the code that tells similar names apart. Remove that ending.';
   }
-  const skeleton = skeletonOf(name);
-  const imitated = taken.find((other) => skeletonOf(other) === skeleton);
-  return imitated === undefined
-    ? ''
-    : `This looks like “${escapeName(imitated)}”, which is somebody else’s name. Choose another one, or add an initial.`;
+  return '';
 }

@@ -32,6 +32,11 @@ export function readUserProfiles(answer: Uint8Array): { profiles: UserProfile[];
   });
 }
 
+/** Decodes the users whose names looked alike before the rules refused such names. */
+export function readTwins(answer: Uint8Array): string[] {
+  return read(answer, { 232: (reader) => reader.list(LIMITS, () => key(reader)) });
+}
+
 export function readPicture(answer: Uint8Array): Uint8Array {
   return read(answer, { 230: (reader) => reader.blob(MAX_PICTURE_BYTES) });
 }

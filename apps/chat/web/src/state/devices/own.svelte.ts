@@ -3,12 +3,10 @@
 import { coalesced } from 'outvote-client/browser';
 import { nextKey } from 'outvote-client/core';
 import { toHex } from 'outvote-client/encoding';
-import { LOBBY } from '../../lib/chat/rooms.ts';
 import { type MyDevices, readMyDevices } from '../../lib/devices/responses.ts';
 import { type SignInRecord, dropOldSecrets } from '../../lib/devices/sign-in-record.ts';
 import { type CodeUse, type DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
 import { DAY_US } from '../../lib/devices/list-rules.ts';
-import { storageEvictingBrowser } from '../../lib/browser/home-screen.ts';
 import { saveSetting, readSetting } from '../../lib/storage/settings.ts';
 import type { Chat } from '../chat.svelte.ts';
 import type { RoomPins } from './room-pins.svelte.ts';
@@ -19,8 +17,6 @@ import type { DeviceSync } from './sync.ts';
  * the same interval.
  */
 const SLEEP_US = 90 * DAY_US;
-/** The interval at which a user without a recovery code is offered one. */
-const OFFER_US = 30 * DAY_US;
 /** A link code in the address. Messengers may escape the `=`, or append punctuation. */
 const OFFER_ADDRESS = /^#device(?:=|%3D(?=[0-9a-z]{12}))/i;
 /** The interval at which an open tab deletes expired recovery secrets. */
@@ -35,8 +31,6 @@ export class OwnDevices {
   lists = $state.raw<DeviceChain | null>(null);
   /** How this browser was just linked or recovered, while the notice about that is shown. */
   signInRecord = $state.raw<SignInRecord | null>(null);
-  /** Whether the browser has promised not to delete the key. A private window never does. */
-  isPersistent = $state(false);
   /** K14: the pins in the notebook, once `loadPins` has finished. */
   pins = $state.raw<RoomPins | null>(null);
   /** The block as of which the device state is known to be current. */
@@ -50,10 +44,9 @@ export class OwnDevices {
   #putOff = $state.raw<readonly number[]>([]);
   /** For each inactive device, the time at which the user last chose to keep it. */
   #keptUs = $state.raw<Record<string, number>>({});
-  /** The result of `#countVisit`, which decides whether this visit offers a recovery code. */
-  #visit: string | null = null;
   /** Whether the user has closed the dialog of the newest recovery code without saving the code. */
   #isCodeUnsaved = $state(false);
+  #isCodeDeclined = $state(false);
   #notified = 0;
   #notebook: Promise<DeviceSync> | null = null;
 
@@ -71,11 +64,6 @@ export class OwnDevices {
     this.read();
     this.readAddress();
     this.signInRecord = readSetting(this.place('came')) as SignInRecord | null;
-    this.#visit = this.#countVisit();
-    void navigator.storage?.persisted().then(
-      (isPersistent) => (this.isPersistent = isPersistent),
-      () => undefined,
-    );
     void this.refresh();
     void connected.then(() => this.#resume());
   }
@@ -123,6 +111,7 @@ export class OwnDevices {
     }
     this.#answered = this.#readAnswered();
     this.#isCodeUnsaved = readSetting(this.place('code-unsaved')) === true;
+    this.#isCodeDeclined = readSetting(this.place('code-declined')) === true;
     this.#keptUs = (readSetting(this.place('sleepers')) as Record<string, number> | null) ?? {};
   }
 
@@ -146,21 +135,6 @@ export class OwnDevices {
     }
   }
 
-  /** Returns `first` for a visit that begins without a name, and then `true` once a month. */
-  #countVisit(): string | null {
-    const [place, { name, source }] = [this.place('code-offered'), this.#chat];
-    if (name === null) {
-      sessionStorage.setItem(place, 'first');
-    } else if (sessionStorage.getItem(place) === null) {
-      const isDue = source.nowUs - Number(readSetting(place)) >= OFFER_US;
-      if (isDue) {
-        saveSetting(place, source.nowUs);
-      }
-      sessionStorage.setItem(place, String(isDue));
-    }
-    return sessionStorage.getItem(place);
-  }
-
   /** If this browser has no name now, the names under which it previously used this chat. */
   get lostNames(): string[] {
     const { name, key, me } = this.#chat;
@@ -170,11 +144,16 @@ export class OwnDevices {
   }
 
   readonly refresh = coalesced(async () => {
-    const { source, lists, me, name, key } = this.#chat;
-    const { mark } = source;
-    if (!source.hasDevices || (name === null && (key.isNew || this.block >= 0))) {
-      return;
+    const { source, name, key } = this.#chat;
+    if (source.hasDevices && (name !== null || (!key.isNew && this.block < 0))) {
+      await this.load();
     }
+  });
+
+  /** Loads the device list, even if this browser does not know its user's name yet. */
+  async load(): Promise<void> {
+    const { source, lists, me } = this.#chat;
+    const { mark } = source;
     try {
       const mine = readMyDevices(await source.ask({ kind: 'my-devices' }));
       [this.lists, this.mine] = [mine.number === 0 ? new DeviceChain(me) : await lists.of(me, mine.number), mine];
@@ -189,9 +168,9 @@ export class OwnDevices {
       }
     } catch {
       // Retry the query later, unless this key has no name.
-      this.block = name === null ? mark : -1;
+      this.block = this.#chat.name === null ? mark : -1;
     }
-  });
+  }
 
   /** K11: warns about a list that a copy of this device has signed. */
   async #checkSignedLists(lists: DeviceChain): Promise<void> {
@@ -306,16 +285,13 @@ export class OwnDevices {
     return !this.#isCodeUnsaved && this.listed.some(({ isCode }) => isCode);
   }
 
-  /** Whether to offer a recovery code. Owners are always asked, since others depend on them. */
+  /** True if the user has saved no recovery code, and has not said that they want none. */
   get wantsCode(): boolean {
-    const { committee, rooms, ownMachine } = this.#chat;
-    if (committee.demo || this.lists === null || this.hasCode) {
-      return false;
-    }
-    const isAtRisk = !this.isPersistent || storageEvictingBrowser(navigator) !== null;
-    const isDue = this.#visit === 'true' || (this.#visit === 'first' && isAtRisk);
-    return (
-      this.#isCodeUnsaved || ownMachine !== null || rooms.info(LOBBY)?.role === 'owner' || (isDue && this.listed.length === 1)
-    );
+    return !this.#chat.committee.demo && this.lists !== null && !this.hasCode && !this.#isCodeDeclined;
+  }
+
+  declineCode(): void {
+    this.#isCodeDeclined = true;
+    saveSetting(this.place('code-declined'), true);
   }
 }

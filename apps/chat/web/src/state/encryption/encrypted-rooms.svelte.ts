@@ -55,9 +55,16 @@ export class EncryptedRooms extends RoomDecryptor {
     }
   }
 
-  override list(reported: readonly RoomInfo[]): Promise<RoomInfo[]> {
+  override async list(reported: readonly RoomInfo[]): Promise<RoomInfo[]> {
     this.wake();
-    return super.list(reported);
+    const listed = await super.list(reported);
+    for (const { name } of listed.filter(({ name }) => this.known(name)?.hasStaleTitle)) {
+      // A failure is repeated with the next room list.
+      import('../../components/lazy.ts')
+        .then(({ encryptorOf }) => encryptorOf(this.#chat).correctTitle(this.room(name)))
+        .catch(() => undefined);
+    }
+    return listed;
   }
 
   protected override onFollowed(rooms: readonly EncryptedRoom[]): void {

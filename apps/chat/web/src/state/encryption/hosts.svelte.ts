@@ -1,6 +1,6 @@
 /**
- * Tracks which users run the replicas. This only affects the wording about who could read a room,
- * and grants no permissions.
+ * Tracks which users run the replicas. This only affects what the web app says and offers, and
+ * grants no permissions.
  */
 
 import { Reader, toHex } from 'outvote-client/encoding';
@@ -34,6 +34,10 @@ export class Hosts {
   /** Returns the user who joined through this replica's owner link, if known. */
   ownerOf(machine: number): Named | null {
     return this.#owners?.get(machine) ?? null;
+  }
+
+  isOwner(person: string): boolean {
+    return [...(this.#owners?.values() ?? [])].some((owner) => owner?.key === person);
   }
 
   /** Reloads the owners after a membership change. */

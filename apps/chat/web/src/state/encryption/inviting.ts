@@ -3,11 +3,12 @@
  * `''` on success.
  */
 
-import { splitNameAndTag } from '../../lib/text/lookalike-names.ts';
+import { skeletonOf, splitNameAndTag } from '../../lib/text/lookalike-names.ts';
 import { RejectedError } from 'outvote-client/core';
 import { bytesOf, toHex, utf8 } from 'outvote-client/encoding';
 import type { Operation } from '../../lib/chat/operations.ts';
 import { isDirect, type Appearance } from '../../lib/chat/rooms.ts';
+import { MAX_ROOMS } from '../../lib/chat/source.ts';
 import { plainTitle } from '../../lib/chat/titles.ts';
 import type { RosterEntry } from '../../lib/encryption/responses.ts';
 import { random } from '../../lib/encryption/hpke.ts';
@@ -110,20 +111,31 @@ export function createLink(chat: Chat, name: string, { hasHistory, ...terms }: L
   });
 }
 
+/** Returns the unique names of the users whose unique name or display name looks like this one. */
+async function namesLike({ people, source, me }: Chat, typed: string): Promise<string[]> {
+  const skeleton = skeletonOf(typed);
+  const fitting = [...(await source.directory('', MAX_ROOMS).catch(() => [])), ...people.all].filter(
+    ({ key, name }) => key !== me && [name, people.displayNameOf(key)].some((one) => skeletonOf(one) === skeleton),
+  );
+  return [...new Set(fitting.map(({ name }) => name))];
+}
+
 /**
  * Returns the person whom a typed name means, or a sentence that explains why there is none.
  * Verified names come first (K13). Any other name is pinned, so that the roster must agree with it.
  */
 export async function findInvitee(chat: Chat, typed: string): Promise<{ key: string; name: string } | string> {
   const { people } = chat;
-  const { name: wanted, tag } = splitNameAndTag(typed);
+  // In "Tom Miller (@tom)" only the unique name counts. A name of that form is shown with a tag.
+  const paired = /^[^@]*\(@(.+)\)$/.exec(typed)?.[1];
+  const { name: wanted, tag } = splitNameAndTag(paired ?? typed);
   if (/^[0-9a-f]{64}$/.test(wanted)) {
     return { key: wanted, name: people.shown(wanted) || wanted };
   }
   // "klaus" means the verified Klaus, even if the replicas offer a "klaus". A tag overrides that.
   const verified = tag === '' ? people.verifiedLike(wanted) : [];
   const isExact = verified.length > 0 ? verified.includes(wanted) : (await people.keyOf(wanted))?.startsWith(tag) === true;
-  const names = isExact ? [wanted] : verified.length > 0 ? verified : await chat.findLookalikes(wanted);
+  const names = isExact ? [wanted] : verified.length > 0 ? verified : await namesLike(chat, wanted);
   const [name = wanted] = names;
   const key = names.length === 1 ? await people.keyOf(name) : null;
   if (key === null || !key.startsWith(tag)) {

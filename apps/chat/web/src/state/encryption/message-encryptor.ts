@@ -13,10 +13,12 @@ import type { EncryptionState } from '../../lib/encryption/responses.ts';
 import { rosterDigest, rotationBytes, rotationId } from '../../lib/encryption/digests.ts';
 import { random } from '../../lib/encryption/hpke.ts';
 import { MAX_CONTENT_BYTES, readEncrypted, seal } from '../../lib/encryption/message.ts';
+import { TITLE_WITHIN } from '../../lib/encryption/room-decryptor.ts';
 import { commitmentOf, wrapForAll } from '../../lib/encryption/room-keys.ts';
 import { VerificationError, newestId } from '../../lib/encryption/roster.ts';
 import { WEEK_MS } from '../../lib/encryption/secrets.ts';
 import { encodeTitle, type Title } from '../../lib/encryption/title.ts';
+import { readPoll, votedPoll } from '../../lib/polls/format.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { freshness, type Encryptor } from '../encrypted-send-queue.ts';
 import type { OutgoingRequest } from '../outgoing-request.ts';
@@ -31,12 +33,16 @@ const MAX_TRIES = 6;
  * writes does so.
  */
 const TITLE_US = 10_000_000;
+/** Members wait up to this long per member before they correct a title, so that only one does. */
+const CORRECTION_MS = 500;
 /** K4: a key is replaced this long before it is a week old, so that few nights need an old one. */
 const EARLY_MS = 24 * 3_600_000;
 /** How often a message that waits for a new key checks whether the quorum is missing. */
 const QUORUM_POLL_MS = 250;
 const ASLEEP = new Uint8Array(32);
 const HALTED = 'the machines are lying about who is in this room';
+
+const pollOf = ({ notify, content }: Written) => votedPoll({ notify, content: toHex(content) });
 
 const encryptors = new WeakMap<Chat, MessageEncryptor>();
 
@@ -56,6 +62,8 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
   readonly #made = new Set<string>();
   /** The IDs of the room keys under which this tab has sent the title. */
   readonly #titled = new Set<string>();
+  /** The IDs of the room keys whose wrong title this tab is about to correct. */
+  readonly #correcting = new Set<string>();
   /** The rooms whose old key this tab is replacing. */
   readonly #renewals = new Map<string, Promise<void>>();
 
@@ -63,7 +71,8 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     this.#chat = chat;
   }
 
-  async seal({ room: name, content }: Written): Promise<{ content: Uint8Array; isFresh: () => boolean }> {
+  async seal(written: Written): Promise<{ content: Uint8Array; isFresh: () => boolean }> {
+    const { room: name, content } = written;
     const room = this.#chat.encryption.room(name);
     return this.trying(async () => {
       const isFresh = freshness();
@@ -72,6 +81,10 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
         return { content, isFresh };
       } else if (content.length > MAX_CONTENT_BYTES) {
         throw new UnsendableError('the message is too long');
+      }
+      const poll = pollOf(written);
+      if (poll !== null) {
+        return { content: await this.#sealVote(room, poll, content), isFresh };
       }
       const key = status === null || this.isOutdated(room, status) ? undefined : room.keys.get(status.id);
       if (status === null || key === undefined) {
@@ -90,13 +103,28 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     });
   }
 
-  async isCurrent({ room: name, content }: Written): Promise<boolean> {
+  /** G77: a vote has its poll's key, however old, so that all readers of the poll can count it. */
+  async #sealVote(room: EncryptedRoom, poll: number, content: Uint8Array): Promise<Uint8Array> {
+    const { source, key: signer } = this.#chat;
+    const page = await source.storedEntries(room.name, { after: poll - 1, limit: 1 });
+    const { entries } = await source.opener.open(room.name, page);
+    const id = readEncrypted(bytesOf(page.entries[0]?.content ?? ''))?.id;
+    const key = id && room.keys.get(toHex(id));
+    // Only a genuine poll may choose the key.
+    if (id === undefined || key === undefined || entries[0]?.index !== poll || readPoll(entries[0]) === null) {
+      throw new UnsendableError('this poll was deleted, or is older than the room’s encryption');
+    }
+    return seal(key, id, signer, content, random(32));
+  }
+
+  async isCurrent(written: Written): Promise<boolean> {
+    const { room: name, content } = written;
     const room = this.#chat.encryption.room(name);
     try {
       const [status, line] = [await this.refresh(room), readEncrypted(content)];
       return status === null
         ? line === null && !this.#chat.encryption.mustBeEncrypted(name)
-        : line !== null && toHex(line.id) === status.id && !this.isOutdated(room, status);
+        : line !== null && (pollOf(written) !== null || (toHex(line.id) === status.id && !this.isOutdated(room, status)));
     } catch (error) {
       if (error instanceof RejectedError || error instanceof VerificationError) {
         return false;
@@ -214,13 +242,44 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     return this.#chat.sender.send({ kind: 'post-content', room: room.name, notify: [], content: encodeTitle(title, isRenaming) });
   }
 
+  /** Repeats the room's title for the members who have only an older one under the newest key. */
+  async correctTitle(room: EncryptedRoom): Promise<void> {
+    const { encryption, rooms } = this.#chat;
+    const id = newestId(room.checked);
+    if (this.#correcting.has(id)) {
+      return;
+    }
+    this.#correcting.add(id);
+    try {
+      const spreadMs = Math.min(TITLE_US / 1_000, CORRECTION_MS * (room.checked.seats.length - 2));
+      await new Promise((resolve) => setTimeout(resolve, Math.random() * spreadMs));
+      const title = encryption.marks.of(room.name)?.title;
+      const following = (rooms.info(room.name)?.nextIndex ?? 0) - (room.checked.rotations.at(-1)?.index ?? 0);
+      if (title === undefined || !room.hasStaleTitle || id !== newestId(room.checked)) {
+        return;
+      } else if (following >= TITLE_WITHIN / 2) {
+        // Readers look for a title only shortly after a rotation.
+        await this.refresh(room);
+        await this.rotate(room);
+      }
+      if (!this.#titled.has(newestId(room.checked))) {
+        this.sendTitle(room, title);
+      }
+    } catch (error) {
+      if (!(error instanceof RejectedError)) {
+        this.#correcting.delete(id);
+      }
+    }
+  }
+
   /**
    * Queues the room's title ahead of this message if it has not been sent under the current key,
    * because new members cannot read older messages.
    */
   async #resendTitle(room: EncryptedRoom, { id, number }: EncryptionState, content: Uint8Array): Promise<void> {
     const title = this.#chat.encryption.marks.of(room.name)?.title;
-    const isDue = this.#made.has(id) || Date.now() * 1_000 > (room.checked.rotations.at(-1)?.timeUs ?? 0) + TITLE_US;
+    const isLate = Date.now() * 1_000 > (room.checked.rotations.at(-1)?.timeUs ?? 0) + TITLE_US;
+    const isDue = this.#made.has(id) || isLate || room.hasStaleTitle;
     if (content[0] === TITLE) {
       this.#titled.add(id);
     } else if (title !== undefined && title.rotation < number && isDue && !this.#titled.has(id)) {

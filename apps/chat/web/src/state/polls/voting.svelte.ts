@@ -60,10 +60,12 @@ export class Voting {
   }
 
   /** Votes for a choice, or retracts the user's vote. */
-  vote(choice: number | null): void {
+  vote(choice: number | null): OutgoingRequest {
     const vote = { poll: this.#index, choice };
     this.errorText = '';
-    void this.#follow(sendVote(this.#chat, this.#room, vote), vote);
+    const request = sendVote(this.#chat, this.#room, vote);
+    void this.#follow(request, vote);
+    return request;
   }
 
   /** Finds the votes among the waiting requests that an earlier visit has left in the outbox. */

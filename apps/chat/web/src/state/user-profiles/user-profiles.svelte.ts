@@ -2,10 +2,8 @@
 
 import { coalesced } from 'outvote-client/browser';
 import { NUMBERS, type ProfileChange } from '../../lib/chat/operations.ts';
-import { MAX_ROOMS } from '../../lib/chat/source.ts';
 import { readSetting, saveSetting } from '../../lib/storage/settings.ts';
-import { displayNameProblem } from '../../lib/user-profiles/display-name.ts';
-import { readUserProfiles, type UserProfile } from '../../lib/user-profiles/format.ts';
+import { readTwins, readUserProfiles, type UserProfile } from '../../lib/user-profiles/format.ts';
 import { failureMessage } from '../actions.ts';
 import { blocked } from '../blocked.svelte.ts';
 import type { Chat } from '../chat.svelte.ts';
@@ -91,6 +89,10 @@ export class UserProfiles {
   readonly #refresh = coalesced(async () => {
     const { people, sender, source } = this.#chat;
     const changed: UserProfile[] = [];
+    if (this.revision === null) {
+      // The twins never change.
+      people.noteTwins(readTwins(await source.ask({ kind: 'twins' })));
+    }
     let after = this.revision ?? 0;
     for (let isMore = true; isMore;) {
       const { profiles, newest } = readUserProfiles(await source.ask({ kind: 'user-profiles', after }));
@@ -115,22 +117,6 @@ export class UserProfiles {
   #setSwitchingOff(isOff: boolean): void {
     this.#switchedOffAt = isOff ? (this.own?.revision ?? 0) : null;
     saveSetting(this.#switchPlace, this.#switchedOffAt);
-  }
-
-  /** G85: returns a sentence that explains why the user cannot have this display name, or `''`. */
-  async checkDisplayName(name: string): Promise<string> {
-    const { me, people, source } = this.#chat;
-    try {
-      const [directory] = await Promise.all([source.directory('', MAX_ROOMS), this.#refresh()]);
-      const displayNames = [...this.#byUser.values()].map(({ key, displayName }) => ({ key, name: displayName }));
-      const taken = [...directory, ...people.all, ...displayNames].filter(({ key }) => key !== me);
-      return displayNameProblem(
-        name,
-        taken.map((other) => other.name),
-      );
-    } catch {
-      return 'The name could not be compared with other people’s names. Check your connection and try again.';
-    }
   }
 
   /** Changes the user's profile. Returns an error message, or `''` on success. */

@@ -1,0 +1,40 @@
+/** Finishes the deletion of encrypted messages, also after a disconnection or a reload. */
+
+import { coalesced } from 'outvote-client/browser';
+import { decodeDeletion } from '../lib/chat/operations.ts';
+import { saveSetting } from '../lib/storage/settings.ts';
+import type { Chat } from './chat.svelte.ts';
+import type { OutgoingRequest } from './outgoing-request.ts';
+
+export class DeletedEdits {
+  readonly #chat: Chat;
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+  }
+
+  get #prefix(): string {
+    return `${this.#chat.devices.place('edits-to-check')}.`;
+  }
+
+  /** Takes a committed request. An edit counts too, because it may have waited past a deletion. */
+  note({ payload, change }: OutgoingRequest, sequence: bigint): void {
+    const message = change?.kind === 'edit' ? change : decodeDeletion(payload);
+    if (message !== null && this.#chat.encryption.isRoomEncrypted(message.room)) {
+      saveSetting(`${this.#prefix}${sequence}.${message.index}`, { room: message.room, index: message.index });
+      void this.follow();
+    }
+  }
+
+  /** Deletes the remaining edits. After a failure, the next call tries again. */
+  readonly follow = coalesced(async () => {
+    const { source, sender, isOutside } = this.#chat;
+    if (!isOutside && Object.keys(localStorage).some((name) => name.startsWith(this.#prefix))) {
+      const parts = await import('../components/lazy.ts').catch(() => null);
+      await parts?.deleteRemainingEdits(source, this.#prefix, async (edit) => {
+        const { kind } = await sender.send({ kind: 'hide-message', ...edit }).end;
+        return kind === 'agreed' || kind === 'rejected';
+      });
+    }
+  });
+}
