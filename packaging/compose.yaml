@@ -4,7 +4,7 @@
 #   docker load --input outvote-image-amd64.tar.gz
 #   docker compose run --rm init      # once: creates the keys and the committee
 #   docker compose up --detach
-#   docker compose logs replica-0     # shows the link with which you join the chat
+#   docker compose exec replica-0 outvote chat owner-link   # prints the link with which you join the chat
 name: outvote
 
 x-container: &container

@@ -7,7 +7,7 @@
 #     tar -C net -c replica-$i | kubectl exec -i outvote-$i -c wait-for-keys -- \
 #       sh -c "tar -x -C /data && mv /data/replica-$i /data/replica"
 #   done
-#   kubectl logs outvote-0   # shows the link with which you join the chat
+#   kubectl exec outvote-0 -- outvote chat owner-link   # prints the link with which you join the chat
 #   kubectl port-forward outvote-0 4000
 #
 # Then delete `net`. A replica directory records how its key has voted, so a replica that starts

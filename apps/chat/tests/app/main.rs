@@ -2,6 +2,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 #[cfg(feature = "routes")]
+mod access;
+#[cfg(feature = "routes")]
 mod answer_vectors;
 mod anything;
 #[cfg(feature = "routes")]

@@ -118,8 +118,10 @@ fn an_owner_gets_a_link_that_no_log_contains_and_invites_a_friend() {
     assert!(done(&stage, &["join", invited, "--as", "ben"]).contains("as ben, invited by ada"));
     chat(&stage, "outvote-chat", &["send", "lobby", "here I am"]);
     until_is(&["here I am"], || texts(&stage, "lobby", "ada"));
+    gets_another_users_receipt(&stage, "ada");
     // A machine's own home reads open rooms without a name.
     until_is(&["here I am"], || texts(&stage, "lobby", "net/replica-3"));
+    gets_another_users_receipt(&stage, "net/replica-3");
 
     // Scripts: by the machines that are left, and where there is none by who may invite.
     for name in ["cy", "dee", "dee", "fay"] {
@@ -149,6 +151,13 @@ fn an_owner_gets_a_link_that_no_log_contains_and_invites_a_friend() {
     assert!(next.contains("already has an owner") && !next.contains(&link), "{next}");
     done(&stage, &["join", next.lines().next().unwrap(), "--as", "hal", "--home", "hal"]);
     assert!(chat(&stage, "hal", &["invite", "lobby"]).contains("/#"));
+}
+
+fn gets_another_users_receipt(stage: &Stage, home: &str) {
+    let index = stage.json(&["chat", "history", "lobby", "--home", home])["messages"][0]["index"].to_string();
+    chat(stage, home, &["show", "lobby", &index, "--receipt", "receipt.json"]);
+    let verdict = stage.json(&["receipt", "verify", "receipt.json", "--committee", "net/committee.toml"]);
+    assert_eq!(verdict["message"]["text"], "here I am", "{verdict}");
 }
 
 fn imports_under_her_own_name(stage: &Stage) {

@@ -102,7 +102,8 @@ impl Walkthrough {
         let lines = code.lines().map(|line| if line.starts_with("cargo install ") { &install } else { line });
         let code = lines.collect::<Vec<_>>().join("\n").replace("LINK", &self.link);
         let output = self.network.host(name).run(&code);
-        if let Some(link) = output.lines().find(|line| line.starts_with("http") && line.contains("/#")) {
+        let link = output.lines().find(|line| line.starts_with("http") && line.contains("/#"));
+        if let Some(link) = link.filter(|_| !code.contains("owner-link")) {
             assert!(!link.contains("//127.0.0.1"), "a guest cannot open {link}");
             self.link = link.into();
         }
@@ -230,6 +231,8 @@ fn the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message() {
     let public = "https://chat.ada.example.org/#";
     assert!(walk.link.starts_with(public), "{}", walk.link);
     assert!(!walk.network.host("ada").background_output().contains("/#"), "a replica's log has no link");
+    let owner_link = walk.network.host("ada").run("outvote chat owner-link");
+    assert!(owner_link.starts_with(public), "the owner's link is public too: {owner_link}");
     // A guest's own links lead to the address that she was invited to.
     walk.run(GUEST, "outvote chat create hut --public");
     let output = walk.network.host(GUEST).run("outvote chat invite hut");

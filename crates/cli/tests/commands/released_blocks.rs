@@ -4,14 +4,16 @@ use crate::released::{read, releases, second_release, unpacked};
 use outvote::application::Sandbox;
 use outvote::blobs::{BlobId, KeptBlob};
 use outvote::{Answer, Application, Context, Digest, NodeDir, PublicKey, StateReader, StateWriter};
+use outvote_chat::readers::may_read;
+use outvote_chat::subscriptions::user_of;
 use outvote_chat::{
-    Chat, ChatAnswer, ChatOperation, Invitation, NEWEST_RULES, Registration, rules_statement,
+    Chat, ChatAnswer, ChatOperation, ChatQuestion, Invitation, NEWEST_RULES, Registration, rules_statement,
 };
 use outvote_crypto::sign_body;
 use outvote_ledger::Members;
 use outvote_node::StoppedReplica;
-use outvote_types::{Approval, BoundedVec, ReplicaId, Sequence, WallTime};
-use std::collections::BTreeMap;
+use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, Sequence, WallTime};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::sync::{Arc, Mutex};
 
@@ -97,6 +99,69 @@ fn released_blocks_still_produce_the_same_state() {
     }
 }
 
+/// Raises the chat's rules version to the newest one. `home` returns a replica's directory.
+fn upgrade(chat: &mut Sandbox<Chat>, members: &Members, home: impl Fn(u16) -> NodeDir) {
+    let current = match ChatAnswer::parse(&chat.query(&ChatQuestion::Rules {}.encode())) {
+        Ok(ChatAnswer::Rules { version, .. }) => version,
+        _ => 1,
+    };
+    for version in current + 1..=NEWEST_RULES {
+        let registration = Registration::of(version, &members.committee);
+        let statement = rules_statement(version, registration);
+        let approvals = (0..).take(members.committee.members.len()).map(|id| {
+            let approval = Approval { replica: ReplicaId(id), time: chat.context.time, statement };
+            sign_body(&home(id).keys().unwrap().consensus, &members.replicas, approval).into()
+        });
+        let approvals = BoundedVec::truncated(approvals.collect());
+        let operation = ChatOperation::UseRules { version, registration, approvals };
+        let answer = chat.apply(PublicKey::default(), &operation.encode());
+        assert_eq!(ChatAnswer::parse(&answer), Ok(ChatAnswer::RulesUsed { version }));
+    }
+}
+
+/// The newest rules hide public rooms only outside the demo, so each demo continues as an ordinary
+/// chat here, as it would after a snapshot.
+#[test]
+#[ignore = "slow"]
+fn nobody_loses_a_room_in_which_they_wrote_under_a_release() {
+    let mut checked = BTreeSet::new();
+    for (commit, name, ..) in STATES {
+        let stage =
+            unpacked(&releases().into_iter().find(|release| release.ends_with(commit)).unwrap(), name);
+        let home = |id: u16| NodeDir::new(stage.path(&format!("demo/replica-{id}")));
+        // Only the log of a cluster without a membership change has every operation.
+        if !home(1).root().join("data/log").exists() {
+            continue;
+        }
+        let committee = home(1).load_committee().unwrap().committee;
+        let mut chat = Sandbox::new(Chat).with_members(Members::of(&committee));
+        let mut written = BTreeSet::new();
+        for (context, operation) in replay(&home(1)).2.into_values() {
+            chat.context = context;
+            let answer = chat.apply_in(context.session, context.author, &operation);
+            if matches!(ChatAnswer::parse(&answer), Ok(ChatAnswer::Posted { .. })) {
+                let user = chat.read(|state| user_of(&context.author, state)).unwrap_or(context.author);
+                written.insert((user, ChatOperation::decode(&operation).unwrap().room().unwrap().to_owned()));
+            }
+        }
+        // Somebody who was removed from a private room has lost it already.
+        written.retain(|(user, room)| chat.read(|state| may_read(user, room, state)));
+        assert!(!written.is_empty(), "{commit} {name}");
+        let members = Members::of(&Committee { demo: false, ..committee });
+        let mut chat = chat.with_members(members.clone());
+        upgrade(&mut chat, &members, home);
+        for (user, room) in &written {
+            assert!(chat.read(|state| may_read(user, room, state)), "{commit} {name}: {room}");
+            assert!(
+                !chat.read(|state| may_read(&PublicKey([7; 32]), room, state)),
+                "a stranger reads {room}"
+            );
+        }
+        checked.insert(commit);
+    }
+    assert_eq!(checked.len(), releases().len());
+}
+
 /// The link has an expiry date, so this test continues the chat at the time of its last block.
 #[test]
 fn a_released_link_admits_users_before_and_after_an_upgrade() {
@@ -124,21 +189,7 @@ fn a_released_link_admits_users_before_and_after_an_upgrade() {
         );
     };
     comes_in(&mut chat, 1, "circle");
-    for version in 4..=NEWEST_RULES {
-        let (registration, time) = (Registration::Open, WallTime(0));
-        let approvals = (0..4).map(|id| {
-            let approval =
-                Approval { replica: ReplicaId(id), time, statement: rules_statement(version, registration) };
-            sign_body(&home(id).keys().unwrap().consensus, &members.replicas, approval).into()
-        });
-        let upgrade = ChatOperation::UseRules {
-            version,
-            registration,
-            approvals: BoundedVec::truncated(approvals.collect()),
-        };
-        let answer = chat.apply(PublicKey::default(), &upgrade.encode());
-        assert_eq!(ChatAnswer::parse(&answer), Ok(ChatAnswer::RulesUsed { version }));
-    }
+    upgrade(&mut chat, &members, home);
     // G35: the newest rules do not say where.
     comes_in(&mut chat, 2, "");
 }

@@ -216,6 +216,17 @@ impl Events {
         self.all.clone()
     }
 
+    /// All that the stream has brought, without waiting for more.
+    pub fn all_so_far(&mut self) -> &str {
+        let mut bytes = vec![0; 65_536];
+        while let Ok(count @ 1..) = self.stream.try_read(&mut bytes) {
+            let text = String::from_utf8_lossy(&bytes[..count]);
+            self.heard.push_str(&text);
+            self.all.push_str(&text);
+        }
+        &self.all
+    }
+
     /// The first line of the next event of this name.
     pub async fn next(&mut self, name: &str) -> String {
         let waiting = async {
