@@ -118,7 +118,7 @@
     <dt>Checking</dt>
     <dd>
       Anybody with the committee file of this chat’s machines can check the saved proof offline:
-      <code>outvote receipt verify FILE --committee committee.toml</code>
+      <code>outvote receipt verify FILE <span style:white-space="nowrap">--committee</span> committee.toml</code>
     </dd>
     <dt>Block</dt>
     <dd>{verdict.sequence}, <code>{grouped(verdict.block)}</code></dd>

@@ -72,6 +72,28 @@ async function expectAccessible(page: Page): Promise<void> {
   expect(await complaints(page)).toEqual([]);
 }
 
+/** Runs in the page. Returns the Stage's words that reach beyond their frame, box or button. */
+function cutWords(): string[] {
+  const walker = document.createTreeWalker(document.querySelector('.frame') ?? document.body, NodeFilter.SHOW_TEXT);
+  const cut: string[] = [];
+  for (let node = walker.nextNode(); node !== null; node = walker.nextNode()) {
+    const range = new Range();
+    range.selectNodeContents(node);
+    const { right } = range.getBoundingClientRect();
+    const isBeyond = (box: string) => right > (node.parentElement?.closest(box)?.getBoundingClientRect().right ?? Infinity);
+    if (node.parentElement?.closest('.sr, .cut, .flight') === null && ['.frame', '.machine', '.btn'].some(isBeyond)) {
+      cut.push(node.textContent ?? '');
+    }
+  }
+  return cut;
+}
+
+async function expectWholeWords(page: Page): Promise<void> {
+  await page.setViewportSize({ ...PHONE, width: 320 });
+  expect(await page.evaluate(cutWords), 'at 320 pixels').toEqual([]);
+  await page.setViewportSize(PHONE);
+}
+
 /** Checks which machines are drawn inside each group, and inside the overlap. */
 async function expectOverlap(page: Page): Promise<void> {
   const inside = await page.locator('.groups > p').evaluateAll((areas) =>
@@ -224,6 +246,7 @@ test('on a phone the tour fits its sheet, and leads through the game to the fina
       }
       if ((step.more === 'order' && name === 'The leader lies') || step.overlap?.isMarked) {
         await expectAccessible(page);
+        await expectWholeWords(page);
       }
       await onward.click();
     }
@@ -232,6 +255,7 @@ test('on a phone the tour fits its sheet, and leads through the game to the fina
       await expect(says(page)).toContainText('is one vote short.');
       await expect(button(page, 'You send machine 3 sushi. Press to change')).toBeFocused();
       await expectFit();
+      await expectWholeWords(page);
       await button(page, 'Add a second liar').click();
       await button(page, 'You send machine 2 pizza. Press to change').click();
       await button(page, 'Let them compare').click();

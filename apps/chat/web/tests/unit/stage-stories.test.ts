@@ -98,10 +98,10 @@ test('the death of a leader is a story although nobody writes', () => {
   assert.deepEqual(film.steps[1]?.ballots, ['', '-kkk', '-kkk', '-kkk']);
 });
 
-test('a leader that is replaced while it speaks is not called silent', () => {
+test('a leader that is replaced while it speaks is called neither silent nor slow', () => {
   const missedUs = readTrace(trace('leader-dies')).find(({ word }) => word === 'SUSPECT')?.atUs ?? 0;
   const alive = [-50_000, 50_000].map((us) => `1 ${missedUs + us} 0 1 HEARTBEAT v0\n`).join('');
-  assert.equal(says(filmOf(alive + trace('leader-dies')))[0], 'The leader, machine 0, was too slow.');
+  assert.equal(says(filmOf(alive + trace('leader-dies')))[0], 'The leader, machine 0, got nothing committed in time.');
 });
 
 test('two liars make each honest machine keep another line', () => {

@@ -134,7 +134,7 @@ export function verdict({ ballots, liars, leader, isCrossedOut, verdicts }: Pict
   const [a = 0, A = 0, b = 0, B = 0, k = 0] = [...'aAbBk'].map((card) => counted.filter((one) => one === card).length);
   const received = Math.max(a + A, b + B);
   const found: [boolean, string][] = [
-    [k >= quorum, `${replicaName(leader)} now leads`],
+    [k >= quorum, `${replicaName(leader)} leads`],
     [k > 0, `${k} of ${quorum} requests`],
     [A >= quorum, answers === DINNER ? `Decides ${answers.a}` : 'Commits it'],
     [B >= quorum, answers === DINNER ? `Decides ${answers.b}` : 'Commits the other'],

@@ -3,7 +3,7 @@
 import { capital, list, number } from '../text/english.ts';
 import { duration, type Film, LINE, type Line, proven, quorumOf, type Step, conflictNotes, recipientsOf } from './film.ts';
 import type { Moment } from './ballots.ts';
-import { isCensorship, isLeaderOffline, leadersFault, type Story, summary } from './story.ts';
+import { isBlameless, isCensorship, isLeaderOffline, leadersFault, type Story, summary } from './story.ts';
 
 /** Context that is not in the record: the chat message, and how long its author waited for it. */
 export type ReplayContext = { line: Line | null; waitedMs?: number | undefined };
@@ -78,16 +78,26 @@ function leadersLie({ proposed, received, replaced, kept, machine }: Story & { k
   ];
 }
 
+/** Returns the note in a replaced leader's box, and the reason why the others replaced it. */
+function causeOf(story: Story & { kind: 'dies' }, it: string): { note?: string; reason: string } {
+  if (isCensorship(story)) {
+    return {
+      note: `It ignored ${it}.`,
+      reason: 'The others have received it too, and notice that the leader does not propose it.',
+    };
+  } else if (isBlameless(story)) {
+    return { note: 'Its time is up.', reason: 'An honest leader can miss the timeout too, if machines are busy or offline.' };
+  }
+  return isLeaderOffline(story)
+    ? { reason: 'A leader sends ten heartbeats a second, and the others notice when they stop.' }
+    : { note: 'It kept the others waiting.', reason: 'The others replace a leader that misses their timeout.' };
+}
+
 function change(story: Story & { kind: 'dies' }, it: string): Step[] {
   const { missed, replaced, kept, machine } = story;
   const three = capital(quorumOf(missed.ballots.length));
-  const isSilent = isLeaderOffline(story);
-  const notes = isSilent ? {} : { [machine]: isCensorship(story) ? `It ignored ${it}.` : 'It kept the others waiting.' };
-  const reason = isCensorship(story)
-    ? 'The others have received it too, and notice that the leader does not propose it.'
-    : isSilent
-      ? 'A leader sends ten heartbeats a second, and the others notice when they stop.'
-      : 'The others replace a leader that misses their timeout.';
+  const { note, reason } = causeOf(story, it);
+  const notes = note === undefined ? {} : { [machine]: note };
   const last = kept && step(kept, `${begin(it)} is delayed, but not lost.`, `${three} machines are a quorum.`, { notes });
   return [
     step(missed, `The leader, machine ${machine}, ${leadersFault(story, it)}.`, reason, { notes }),

@@ -51,8 +51,20 @@ export function isCensorship(story: Story): boolean {
   return isAwake && story.behaviour === 'censor';
 }
 
+/**
+ * Returns true if the story's leader was honest and online. Its timeout may then have been the
+ * fault of the others, for example of those that slept.
+ */
+export function isBlameless(story: Story & { kind: 'dies' }): boolean {
+  const { behaviour = '', knownLiars = [], machine } = story;
+  return behaviour === '' && !knownLiars.includes(machine) && !isLeaderOffline(story);
+}
+
 /** Says why a leader was replaced. `it` names the message that waited. */
 export function leadersFault(story: Story & { kind: 'dies' }, it = 'a message'): string {
+  if (isBlameless(story)) {
+    return 'got nothing committed in time';
+  }
   return isCensorship(story) ? `ignored ${it}` : isLeaderOffline(story) ? 'stopped responding' : 'was too slow';
 }
 
@@ -60,7 +72,7 @@ export function leadersFault(story: Story & { kind: 'dies' }, it = 'a message'):
 export function summary(story: Story): string {
   const machine = `Machine ${story.machine}`;
   if (story.kind === 'dies') {
-    return `${machine} ${leadersFault(story)}.`;
+    return isBlameless(story) ? 'The leader changed.' : `${machine} ${leadersFault(story)}.`;
   }
   const lied = `${machine} signed two conflicting votes.`;
   const titles = { agree: 'A message was committed.', made: `${machine} made up an answer.`, split: 'The chat was split.' };
