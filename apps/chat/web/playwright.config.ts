@@ -40,7 +40,7 @@ Error.stackTraceLimit = 15;
 
 export default defineConfig({
   testDir: 'tests/browser',
-  // The last project ends with the parallel tests of `scripts.spec.ts`, which both workers share.
+  // The last project ends with the parallel tests of `waiting.spec.ts`, which both workers share.
   projects: [
     project(NEED_FULL_BROWSER, fullBrowser),
     project(headless.filter(usesDemo), headlessShell),

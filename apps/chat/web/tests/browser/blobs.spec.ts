@@ -22,7 +22,7 @@ function recording(): Buffer {
 }
 const SONG = recording();
 
-type Transfer = { method: string; url: string; chunk: number; headers: Record<string, string> };
+type Transfer = { method: string; url: string; chunk: number; headers: Record<string, string>; isAccepted: boolean };
 
 /**
  * Runs in each page. It records the blob requests, and stalls the upload from a chosen chunk on.
@@ -37,13 +37,14 @@ function watchTransfers(): void {
     const { method = 'GET', headers, body, signal } = init ?? {};
     const [part, stalled] = [url.split('/').at(-1), Number.parseInt(localStorage.getItem('stalled chunk') ?? '')];
     const chunk = Number(part === 'pieces' ? (body as Uint8Array)[0] : part);
-    transfers.push({ method, url, chunk, headers: headers as Record<string, string> });
+    const transfer = { method, url, chunk, headers: headers as Record<string, string>, isAccepted: false };
+    transfers.push(transfer);
     if (part === 'pieces' && stalled >= 0) {
       return Response.json({}, { status: 409 });
     }
     return method === 'PUT' && chunk >= stalled
       ? new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)))
-      : original(url, init);
+      : original(url, init).then((response) => ((transfer.isAccepted = response.ok), response));
   };
   Object.assign(globalThis, { transfers, fetch });
 }
@@ -53,8 +54,8 @@ const stall = (page: Page, chunk: number | null) =>
   page.evaluate((value) => localStorage.setItem('stalled chunk', value), String(chunk));
 
 /** Returns the numbers of the chunks that this page has requested since it was loaded. */
-async function chunksOf(page: Page, method: 'GET' | 'PUT'): Promise<number[]> {
-  const parts = (await transfersOf(page)).filter((one) => one.method === method).map(({ chunk }) => chunk);
+async function chunksOf(page: Page, method: 'GET' | 'PUT', isWanted = (_: Transfer) => true): Promise<number[]> {
+  const parts = (await transfersOf(page)).filter((one) => one.method === method && isWanted(one)).map(({ chunk }) => chunk);
   return [...new Set(parts.filter(Number.isInteger))].sort((a, b) => a - b);
 }
 
@@ -88,6 +89,8 @@ async function resumeAfterReload(page: Page): Promise<void> {
   await stall(page, 3);
   await send(page, 'song.wav', SONG, 'audio/wav');
   await expect.poll(() => chunksOf(page, 'PUT')).toContain(3);
+  // Chunks are sent side by side, so the earlier ones may still be on their way.
+  await expect.poll(() => chunksOf(page, 'PUT', ({ isAccepted }) => isAccepted)).toEqual([0, 1, 2]);
   await composer(page).fill('text does not wait');
   await composer(page).press('Enter');
   await expect(lines(page, 'text does not wait')).toBeVisible();

@@ -280,10 +280,13 @@ test('an encrypted poll gives its place in the agreed order, and counts a userâ€
 
 // G81, U33, U35
 test('a gateway that hides a vote, replays an old count or forges a mark is not believed', async () => {
-  const isPoll = (route: string, replica: number) => route === 'poll' && replica === 0;
   let stale = '';
+  // The page asks a replica last if it was late once, so the others must leave the count to it.
   proxies.filter = ({ route, replica, text }) => {
-    stale = isPoll(route, replica) ? text : stale;
+    if (route === 'poll' && replica !== 0) {
+      throw new Busy();
+    }
+    stale = route === 'poll' ? text : stale;
     return [text];
   };
   await vote(card(mia, LIFT), 'The train');

@@ -5,7 +5,20 @@
 import { expect, type Page } from '@playwright/test';
 import { hideTab, noteNotifications } from '../support/hidden.ts';
 import { look } from '../support/look.ts';
-import { createRoom, expectAnswers, lines, openPage, openRoom, post, register, texts, waiting, write } from '../support/page.ts';
+import {
+  createRoom,
+  expectAnswers,
+  lines,
+  openPage,
+  openRoom,
+  post,
+  register,
+  search,
+  texts,
+  waiting,
+  write,
+} from '../support/page.ts';
+import { gif } from '../support/pictures.ts';
 import { test } from '../support/private.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 } };
@@ -19,6 +32,17 @@ const forgetLastNonce = (page: Page) =>
     const key = (await asked(sessions.getAllKeys())).find((name) => /^\w{64}\/\w{64}$/.test(String(name))) ?? '';
     await asked(sessions.put((await asked<number>(sessions.get(key))) - 1, key));
   });
+
+/** Runs in the page. Shortens a request's long waits until the returned function is called. */
+function hurryRetries(): () => void {
+  const set = window.setTimeout.bind(window);
+  const hurried = (run: () => void, ms = 0, ...rest: unknown[]) => set(run, [6_000, 12_000].includes(ms) ? 1_000 : ms, ...rest);
+  Object.assign(window, { setTimeout: hurried });
+  return () => void Object.assign(window, { setTimeout: set });
+}
+
+// Each test has its own replicas, and the suite ends with this file, so both workers share it.
+test.describe.configure({ mode: 'parallel' });
 
 test('a waiting message is cancelled, withdrawn or given up, and the app says which', async ({ cluster, visit }) => {
   const ada = (...words: string[]) => cluster.run('chat', ...words, '--home', cluster.home(0));
@@ -44,6 +68,31 @@ test('a waiting message is cancelled, withdrawn or given up, and the app says wh
     await expectAnswers(mia);
   });
 
+  await test.step('a picture that is saved offline and cancelled is never published', async () => {
+    const button = (name: string | RegExp) => mia.getByRole('button', { name }).first();
+    const saveOffline = async (fill: () => Promise<void>) => {
+      await button(/^Name and picture/).click();
+      await mia.context().setOffline(true);
+      await fill();
+      await button('Save').click();
+      await expect(mia.getByRole('dialog')).toContainText('This change is waiting for a connection.');
+    };
+    await button(/Back/).click();
+    await button(/^Your profile/).click();
+    const picture = { name: 'me.gif', mimeType: 'image/gif', buffer: gif(1) };
+    await saveOffline(() => mia.getByRole('dialog').locator('input[type=file]').setInputFiles(picture));
+    await button('Cancel').click();
+    await mia.context().setOffline(false);
+    // A later change that is not cancelled shows that the picture has had its chance.
+    await saveOffline(() => mia.getByLabel('Display name').fill('Mia Berg'));
+    await mia.context().setOffline(false);
+    await expect(lines(noor, 'I am Mia')).toContainText('Mia Berg');
+    await button(/^Name and picture/).click();
+    await expect(mia.getByRole('button', { name: 'Remove the picture' })).toHaveCount(0);
+    await mia.keyboard.press('Escape');
+    await openRoom(mia, 'lobby');
+  });
+
   await test.step('an unconfirmed message that can no longer be accepted is withdrawn', async () => {
     // Noor gets Mia's request, but no replica has it until she is muted.
     const requests = new Set<string>();
@@ -66,10 +115,12 @@ test('a waiting message is cancelled, withdrawn or given up, and the app says wh
   await test.step('a message whose nonce another request has used does not wait for ever', async () => {
     await expectAnswers(noor);
     await forgetLastNonce(noor);
+    const restoreTimers = await noor.evaluateHandle(hurryRetries);
     await write(noor, 'from an old copy');
     // The replica proves the nonce's use only to the connection that sent the other request.
     const hasEnded = noor.locator('li:is([data-state=lost], [data-state=rejected])');
     await expect(hasEnded).toContainText('from an old copy', { timeout: 180_000 });
+    await restoreTimers.evaluate((restore) => restore());
     await hasEnded.getByRole('button', { name: 'Remove' }).click();
     await post(noor, 'the next one arrives');
   });
@@ -81,6 +132,7 @@ test('a waiting message is cancelled, withdrawn or given up, and the app says wh
     await noor.getByLabel('Name', { exact: true }).fill('garden');
     await noor.getByRole('button', { name: 'Create room' }).click();
     await expect(noor.getByRole('dialog')).toContainText('This change is waiting for machine 2 or machine 3.');
+    await expect(noor.getByRole('button', { name: 'Cancel' }), 'it is signed, and cannot be taken back').toBeDisabled();
     [2, 3].forEach((id) => cluster.signal(id, 'SIGCONT'));
     await expect(noor.locator('main h1')).toContainText('garden');
   });
@@ -196,6 +248,15 @@ test('a message from an earlier night does not block its encrypted room', async 
   await openPage(again, address);
   await write(again, 'the second night');
   await expect(waiting(again)).toHaveText([/the second night.*Handed to a machine/s]);
+  await search(again, 'second night');
+  await expect(again.getByRole('option')).toContainText('Unconfirmed: Mia in Garden');
+  await again.keyboard.press('Enter');
+  await expect(waiting(again)).toBeFocused();
+  await again.keyboard.press('r');
+  await again.locator('input[type=file]').setInputFiles({ name: 'moon.gif', mimeType: 'image/gif', buffer: gif(1) });
+  await write(again, 'a photo of it');
+  await expect(waiting(again).last()).toContainText(/the second night.*a photo of it.*Only on this device.*Keep the app open/s);
   signalSleepers('SIGCONT');
-  await expect(lines(again, 'the second night')).toBeVisible();
+  await expect(lines(again, 'the second night').first()).toBeVisible();
+  await expect(lines(again, 'a photo of it').locator('.quote')).toContainText('the second night');
 });

@@ -2,10 +2,11 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Browser, expect, type LaunchOptions } from '@playwright/test';
+import { type Browser, type LaunchOptions } from '@playwright/test';
 import { type Certificate, createCertificate, launchBrowser } from './https.ts';
 import { freePorts } from './ports.ts';
 import { PrivateCluster } from './private.ts';
+import { soon } from './soon.ts';
 
 export const PHONE = { viewport: { width: 390, height: 760 }, reducedMotion: 'reduce' } as const;
 export const [ADA, BEN] = ['https://ada.test', 'https://ben.test'];
@@ -46,9 +47,7 @@ export class HttpsChat {
     const listener = ['--https', host, '--https-listen', `127.0.0.1:${this.ports[owner]}`];
     await cluster.startReplica(cluster.home(id), ...listener, '--cert', certificate.cert, '--key', certificate.key);
     for (const other of [0, 1, 2, 3]) {
-      await expect
-        .poll(async () => (await fetch(`${cluster.url(other)}/api/v1/cluster`)).text())
-        .toContain(`"http":"https://${host}"`);
+      await soon(async () => (await fetch(`${cluster.url(other)}/api/v1/cluster`)).text()).toContain(`"http":"https://${host}"`);
     }
   }
 

@@ -5,7 +5,8 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Browser, chromium, expect, type LaunchOptions, type Page } from '@playwright/test';
+import { type Browser, chromium, type LaunchOptions, type Page } from '@playwright/test';
+import { soon } from './soon.ts';
 
 /** The paths of a certificate and of its private key. */
 export type Certificate = { cert: string; key: string };
@@ -59,13 +60,13 @@ export function storedBuilds(page: Page): Promise<string[]> {
  * a reload can hang if it starts while a new worker is about to replace the previous one.
  */
 export async function expectStored(page: Page): Promise<void> {
-  await expect.poll(() => storedBuilds(page)).not.toEqual([]);
+  await soon(() => storedBuilds(page)).not.toEqual([]);
   const newestState = () =>
     page.evaluate(async () => {
       const registration = await navigator.serviceWorker.getRegistration();
       return (registration?.installing ?? registration?.waiting ?? navigator.serviceWorker.controller)?.state;
     });
-  await expect.poll(newestState).toBe('activated');
+  await soon(newestState).toBe('activated');
 }
 
 /** Returns the offline copy as JSON, with the hexadecimal content of its entries decoded. */

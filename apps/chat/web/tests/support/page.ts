@@ -1,6 +1,7 @@
 /** What the browser tests do on the page. */
 
 import { type Browser, expect, type Locator, type Page, type Request } from '@playwright/test';
+import { expectHidden, expectNone, expectSome, expectVisible, soon } from './soon.ts';
 
 /** What the browser complained of since the last look. */
 let problems: string[] = [];
@@ -40,13 +41,13 @@ export async function openPage(page: Page, url: string): Promise<void> {
     await serveCheckout(page);
   }
   await page.goto(url);
-  await expect(page.locator('.hello, .app')).toBeVisible();
+  await expectVisible(page.locator('.hello, .app'));
 }
 
 /** Waits until the policy has kept a page from asking this address, which is then no problem. */
 export async function expectBlocked(url: string): Promise<void> {
   // The browser says it twice: as a breach, and as a request that failed.
-  await expect.poll(() => problems.filter((problem) => problem.includes(url))).toHaveLength(2);
+  await soon(() => problems.filter((problem) => problem.includes(url))).toHaveLength(2);
   problems = problems.filter((problem) => !problem.includes(url));
 }
 
@@ -82,7 +83,7 @@ export const title = (page: Page): Locator => page.locator('h1 bdi');
 export async function takeName(page: Page, name: string): Promise<void> {
   await page.getByRole('textbox', { name: 'Your name' }).fill(name);
   await page.keyboard.press('Enter');
-  await expect(page.locator('.app')).toBeVisible();
+  await expectVisible(page.locator('.app'));
 }
 
 /**
@@ -108,7 +109,7 @@ export async function settleIn(page: Page, name: string): Promise<void> {
   const note = (request: Request) => (isSent ||= SETS_KEY.test(request.postData() ?? ''));
   page.on('request', note);
   await register(page, name);
-  await expect.poll(() => isSent, 'the page sets its encryption key').toBe(true);
+  await soon(() => isSent, 'the page sets its encryption key').toBe(true);
   page.off('request', note);
   await expectAnswers(page);
 }
@@ -118,7 +119,7 @@ export async function createRoom(page: Page, room: string, access: 'public' | 'i
   await page.getByLabel('Name', { exact: true }).fill(room);
   await page.getByRole('radio', { name: access === 'public' ? 'Everybody in the lobby' : 'Only people I invite' }).check();
   await page.getByRole('button', { name: 'Create room' }).click();
-  await expect(page.getByRole('dialog')).toBeHidden();
+  await expectHidden(page.getByRole('dialog'));
   await expect(title(page)).toHaveText(room, { ignoreCase: true });
 }
 
@@ -146,7 +147,7 @@ export async function copyBy(button: Locator): Promise<void> {
     return words;
   });
   await button.click();
-  await expect.poll(() => said.jsonValue()).toContain('Copied');
+  await soon(() => said.jsonValue()).toContain('Copied');
 }
 
 /** On a busy computer a leader may be replaced, and that takes the status line for a minute. */
@@ -163,7 +164,7 @@ export function zoneOfNoon(): string {
 export async function write(page: Page, text: string): Promise<void> {
   // Until the page knows what stands in the room it may show a message twice: where it was agreed,
   // and as one on its way.
-  await expect(page.locator('.log li[data-index], .log .empty')).not.toHaveCount(0);
+  await expectSome(page.locator('.log li[data-index], .log .empty'));
   await composer(page).fill(text);
   await composer(page).press('Enter');
 }
@@ -175,7 +176,7 @@ export async function write(page: Page, text: string): Promise<void> {
 export async function post(page: Page, text: string): Promise<void> {
   await write(page, text);
   const [beginning] = text.split('\n', 1);
-  await expect(lines(page, beginning)).not.toHaveCount(0);
+  await expectSome(lines(page, beginning));
   await expectAnswers(page);
 }
 
@@ -185,7 +186,7 @@ export async function post(page: Page, text: string): Promise<void> {
  * answer takes the place of whatever a liar shows there.
  */
 export async function expectAnswers(page: Page): Promise<void> {
-  await expect(waiting(page)).toHaveCount(0);
+  await expectNone(waiting(page));
   await expectUnanswered(page, 0);
 }
 
@@ -194,7 +195,7 @@ export async function expectAnswers(page: Page): Promise<void> {
  * tabs included.
  */
 export async function expectUnanswered(page: Page, count: number): Promise<void> {
-  await expect.poll(() => page.evaluate(countUnanswered)).toBe(count);
+  await soon(() => page.evaluate(countUnanswered)).toBe(count);
 }
 
 /**

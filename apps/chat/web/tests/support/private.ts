@@ -7,10 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { type BrowserContextOptions, expect, type Page, test as base } from '@playwright/test';
+import { type BrowserContextOptions, type Page, test as base } from '@playwright/test';
 import { Demo } from './demo.ts';
 import { closePages, expectNoProblems, openPage } from './page.ts';
 import { freePorts } from './ports.ts';
+import { soon } from './soon.ts';
 
 const START_MS = 120_000;
 
@@ -86,7 +87,7 @@ export class PrivateCluster {
         ({ ok }) => ok,
         () => false,
       );
-    await expect.poll(() => Promise.all(this.#ids.map(isReady))).toEqual(this.#ids.map(() => true));
+    await soon(() => Promise.all(this.#ids.map(isReady))).toEqual(this.#ids.map(() => true));
   }
 
   home(id: number, cluster = 'first'): string {
