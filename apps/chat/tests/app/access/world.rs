@@ -236,7 +236,8 @@ impl World {
         let source = std::io::Cursor::new(FILE);
         let upload = self.client.upload_blob(id, Manifest::of(FILE).unwrap(), source, move || access.clone());
         let approvals = upload.await.unwrap().approvals().iter().cloned().map(GivenApproval::from).collect();
-        let file = BlobAttachment::new(id, FILE.len() as u64, "list.txt".into(), "text/plain".into());
+        let file =
+            BlobAttachment::new(id, FILE.len().try_into().unwrap(), "list.txt".into(), "text/plain".into());
         let operation = ChatOperation::PostBlob {
             room: room.into(),
             notify: BoundedVec::default(),
