@@ -56,6 +56,7 @@ fn talk(stage: &Stage) {
     says(&["create", OPEN, "--public"]);
     let link = says(&["invite", OPEN, "--label", "hedgehog"]);
     chat(stage, "net", &["join", link.lines().next().unwrap(), "--as", GUEST]);
+    says(&["invite", "lobby", GUEST]);
     says(&["invite", CLOSED, GUEST]);
     for room in [OPEN, CLOSED, &format!("@{GUEST}")] {
         says(&["send", room, "fennec"]);
