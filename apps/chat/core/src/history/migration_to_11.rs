@@ -5,7 +5,7 @@ use super::Outcome;
 use super::migration::{ENTRIES, NAMES, Scan, for_rows, put};
 use crate::formats::{Access, LOBBY, ProfileView, Refusal};
 use crate::keys::{self, NameKind, users};
-use crate::state::{Limits, Room, Writer, entry, record};
+use crate::state::{Limits, Room, Writer, entry, name_forms, record};
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -78,7 +78,7 @@ fn admit_authors(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
 fn index_names(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let mut holders = BTreeMap::new();
     let mut index = |person: PublicKey, name: &str, state: &mut Writer<'_, '_>| {
-        for form in users::name_forms(name) {
+        for form in name_forms(name) {
             put(&users::name_form_of(&form, &person), &[], left, state);
             let first = *holders.entry(form).or_insert(person);
             if first != person {

@@ -19,9 +19,7 @@
 //! | `U` length(1) room person(32) !poll(8) | the index of a poll in which this member has voted |
 
 use super::{in_room, key, split_in_room};
-use crate::formats::confusable_forms;
 use outvote_types::{Digest, PublicKey};
-use std::collections::BTreeSet;
 
 const POLL: u8 = b'V';
 const PROFILE: u8 = b'F';
@@ -73,11 +71,9 @@ pub(crate) fn all_voted_in(room: &str, person: &PublicKey) -> Vec<u8> {
     in_room(VOTED_IN, room, &person.0)
 }
 
-/// Returns a key prefix for each confusable form of a name. The user's key completes it. An empty
-/// name, which stands for a missing display name, has none.
-pub(crate) fn name_forms(name: &str) -> BTreeSet<Vec<u8>> {
-    let forms = confusable_forms(name).into_iter().filter(|_| !name.is_empty());
-    forms.map(|form| key(NAME_FORM, &[&Digest::of(form.as_bytes()).0])).collect()
+/// Returns the key prefix of the users who have a name with this confusable form.
+pub(crate) fn name_form(form: &str) -> Vec<u8> {
+    key(NAME_FORM, &[&Digest::of(form.as_bytes()).0])
 }
 
 pub(crate) fn name_form_of(form: &[u8], person: &PublicKey) -> Vec<u8> {

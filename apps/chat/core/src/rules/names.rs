@@ -3,7 +3,7 @@
 use super::Outcome;
 use crate::formats::Refusal;
 use crate::keys::users as keys;
-use crate::state::Writer;
+use crate::state::{Writer, name_forms};
 use outvote_types::PublicKey;
 
 /// Reserves the confusable forms of a user's new name or display name. Fails if another user has
@@ -12,7 +12,7 @@ pub(super) fn reserve(person: &PublicKey, name: &str, state: &mut Writer<'_, '_>
     if !state.read().rules()?.refuses_similar_names() {
         return Ok(());
     }
-    for form in keys::name_forms(name) {
+    for form in name_forms(name) {
         let own = keys::name_form_of(&form, person);
         // A user has one row per form, so two rows show whether anybody else has it.
         if state.0.prefix(&form, 2).iter().any(|(row, _)| *row != own) {
@@ -28,8 +28,8 @@ pub(super) fn release(person: &PublicKey, display_name: &str, state: &mut Writer
     if !state.read().rules()?.refuses_similar_names() {
         return Ok(());
     }
-    let kept = keys::name_forms(&state.read().name_of(person)?);
-    for form in keys::name_forms(display_name).difference(&kept) {
+    let kept = name_forms(&state.read().name_of(person)?);
+    for form in name_forms(display_name).difference(&kept) {
         state.0.delete(&keys::name_form_of(form, person));
     }
     Ok(())

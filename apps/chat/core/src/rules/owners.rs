@@ -26,8 +26,8 @@ pub fn owner_link_statement(key: &PublicKey) -> Digest {
     Digest::of_parts(&[b"outvote chat seat", &key.0])
 }
 
-/// Builds the operation with which a replica registers [its first owner link](Invitation::of_machine).
-/// Returns `None` if the key `member` is not in the committee.
+/// Builds the operation with which a replica registers its first owner link, which is
+/// [`Invitation::of_machine`]. Returns `None` if the key `member` is not in the committee.
 #[must_use]
 pub fn owner_link_operation(
     committee: &Committee,

@@ -7,7 +7,8 @@ use crate::state::Writer;
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime};
 
-/// G28: ends the user's membership, role and right to return, and invalidates all links to the room.
+/// G28: ends the user's membership, role and right to return, and invalidates all links to
+/// the room.
 pub(super) fn apply(
     context: &Context,
     rules: Rules,

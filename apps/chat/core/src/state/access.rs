@@ -84,7 +84,7 @@ impl Records<'_> {
         Ok(may_return || (room == LOBBY && self.owns_replica(person)?))
     }
 
-    /// G21: checks that the user may invite others to this public room, if public rooms are guarded.
+    /// G21: checks that the user may invite others to this guarded public room.
     pub(crate) fn check_public_inviter(&self, room: &str, staff: &Staff, person: &PublicKey) -> Outcome<()> {
         self.check_lobby_member(person)?;
         if staff.role(person) >= Role::Moderator || (room == LOBBY && self.owns_replica(person)?) {

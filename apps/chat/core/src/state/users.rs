@@ -1,10 +1,17 @@
-//! The records of polls and profiles.
+//! The records of polls, profiles and look-alike names.
 
 use super::Records;
-use crate::formats::{EntryView, ProfileView, Refusal};
+use crate::formats::{EntryView, ProfileView, Refusal, confusable_forms};
 use crate::keys::users as keys;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime};
+use std::collections::BTreeSet;
+
+/// Returns the key prefix for each confusable form of a name. An empty name, which stands for a
+/// missing display name, has none.
+pub(crate) fn name_forms(name: &str) -> BTreeSet<Vec<u8>> {
+    confusable_forms(name).iter().filter(|_| !name.is_empty()).map(|form| keys::name_form(form)).collect()
+}
 
 /// The public part of a poll.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
