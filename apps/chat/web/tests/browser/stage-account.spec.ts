@@ -38,6 +38,12 @@ async function readLabels(): Promise<Labels> {
   };
 }
 
+/** Runs in the page. A lie is only offered while the replay of a change of leader plays. */
+function playedSubject(): string {
+  [...document.querySelectorAll<HTMLElement>('.stage-bar .link')].find((one) => one.innerText === 'New replay')?.click();
+  return document.querySelector('.subject')?.textContent ?? '';
+}
+
 /** Returns the patterns for a faulty replica's box, the notice and the footer. */
 function faultyLabels({ id, behaviour, observer }: ReplicaStatus, leader: number, said: string | null): string[] {
   const told = `Machine ${id} was told to lie`;
@@ -88,14 +94,15 @@ async function expectTruth({ page, demo, said }: World): Promise<void> {
 }
 
 async function tell(world: World, id: number, behaviour: string): Promise<void> {
-  const { demo } = world;
+  const { page, demo } = world;
   await demo.run('traitor', String(id), behaviour, '--home', demo.home);
   await expect.poll(async () => (await demo.replicas())[id]?.behaviour).toBe(behaviour);
   world.said = null;
+  await expect(page.locator('.narrator', { hasText: 'made up an answer' }), 'the last lie’s replay ends').toHaveCount(0);
   await expectTruth(world);
 }
 
-/** Gives a replica a behaviour and something to lie about. The lie's replay stays on the screen. */
+/** Gives a replica a behaviour, and something to lie about. */
 async function lie(world: World, id: number, behaviour: string, text: string): Promise<void> {
   const { page } = world;
   await tell(world, id, behaviour);
@@ -108,6 +115,10 @@ async function lie(world: World, id: number, behaviour: string, text: string): P
   if (behaviour === 'corrupt-answers') {
     await page.locator('.notice').getByRole('button', { name: 'See it in slow motion' }).dispatchEvent('click');
     await expect(page.locator('.subject')).toContainText(text);
+    // The next one plays by itself, and is still on the screen when the next step begins.
+    await page.evaluate(readLabels);
+    await post(page, `${text} Again.`);
+    await expect.poll(() => page.evaluate(playedSubject)).toContain(`${text} Again.`);
   }
 }
 
