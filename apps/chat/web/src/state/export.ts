@@ -28,7 +28,7 @@ const AT_ONCE = 8;
  */
 export async function exportRoom(chat: Chat, name: string, title: string, onProgress: (text: string) => void): Promise<string> {
   const room = chat.rooms.copyOf(name);
-  // These come first, so that a message that is confirmed meanwhile is in at least one of the lists.
+  // These come first, so that a message that is confirmed meanwhile is in at least one list.
   const { waiting, withdrawn } = chat.unconfirmed.unsettledIn(name);
   await room.refresh();
   if (room.error !== '' || !(await room.reach(0))) {

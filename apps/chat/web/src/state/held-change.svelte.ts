@@ -1,6 +1,6 @@
 /**
  * Holds a dialog's change back while no replica is reachable. A signed request has its place in
- * the device's sequence and must be delivered, so a change can be cancelled only until it is signed.
+ * the device's sequence and must be delivered, so only an unsigned change can be cancelled.
  */
 
 import type { Chat } from './chat.svelte.ts';

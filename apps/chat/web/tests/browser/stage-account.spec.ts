@@ -1,7 +1,7 @@
 /**
- * Plays a random sequence of lies, repairs and kills on a real demo, and compares the Stage's labels
- * with what the replicas report about themselves. `OUTVOTE_SEED` and `OUTVOTE_STEPS` choose the
- * sequence and its length.
+ * Plays a random sequence of lies, repairs and kills on a real demo, and compares the Stage's
+ * labels with what the replicas report about themselves. `OUTVOTE_SEED` and `OUTVOTE_STEPS` choose
+ * the sequence and its length.
  */
 
 import { expect, type Page } from '@playwright/test';

@@ -3,7 +3,7 @@
 import type { ReplicaStatus } from './status.ts';
 import { isLying } from './trust.ts';
 
-/** A time in which a replica kept one demo behaviour, or was honest and stayed online or offline. */
+/** A time in which a replica kept one demo behaviour, or was honest and online, or offline. */
 export type Period = {
   condition: string;
   /** The time of the replica's last statement before the period, by its own clock. */
