@@ -50,6 +50,29 @@ fn behaviours() -> impl TypedValueParser<Value = Behaviour> {
     PossibleValuesParser::new(values).try_map(|name| Behaviour::from_name(&name).ok_or("unknown behaviour"))
 }
 
+/// Says what the user can expect to see of a faulty behaviour.
+const fn forecast(behaviour: Behaviour) -> &'static str {
+    match behaviour {
+        Behaviour::Mute => {
+            "The others will see it as offline. Send a message, and see that it still arrives."
+        }
+        Behaviour::Censor => {
+            "If it is the leader, which `outvote status` shows, it ignores the next person who writes, and \
+             loses the lead. Otherwise nothing happens until it leads."
+        }
+        Behaviour::HalfBatch
+        | Behaviour::Slow
+        | Behaviour::SlowBy1Ms
+        | Behaviour::SlowBy10Ms
+        | Behaviour::SlowBy100Ms
+        | Behaviour::Smart
+        | Behaviour::TinyBatches => {
+            "This has an effect only while it is the leader, which `outvote status` shows."
+        }
+        _ => "Send a message, and watch the others outvote it in the web app or with `outvote status`.",
+    }
+}
+
 impl Traitor {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let file = self.home_dir.committee()?;
@@ -91,8 +114,8 @@ impl Traitor {
                  Run `outvote traitor {liar} honest` to stop it, but a forked log stays forked."
             ),
             _ => format!(
-                "Replica {liar} is now lying ({name}). Send a message, and watch the others outvote it in \
-                 the web app or with `outvote status`. Run `outvote traitor {liar} honest` to stop it."
+                "Replica {liar} is now lying ({name}). {} Run `outvote traitor {liar} honest` to stop it.",
+                forecast(self.behaviour)
             ),
         })
     }
