@@ -78,7 +78,7 @@ test('a device that goes offline and returns blames no machine', (context) => {
 
 test('a device with a network is not called offline when no machine responds', (context) => {
   const { cluster, hear, during, open } = browser(context);
-  cluster.hasFallback = () => true;
+  Object.assign(cluster, { hasFallback: () => true });
   open();
   hear([]);
   assert.equal(during(60_000).at(-1), 'No connection to any machine');

@@ -110,7 +110,7 @@ test('only the recorded lie of a machine that lies now counts as the current lie
   const lie = storyIn(recording('lies'));
   const found = (changes: Record<number, Partial<Report>>) => currentLie(facts(changes, { news: [DIED, lie] }));
   assert.equal(found({ 2: PROVEN }), lie);
-  const others = [{}, { 2: { ...PROVEN, isProven: false } }, { 2: CORRUPT }, { 3: PROVEN }];
+  const others: Record<number, Partial<Report>>[] = [{}, { 2: { ...PROVEN, isProven: false } }, { 2: CORRUPT }, { 3: PROVEN }];
   assert.deepEqual(others.map(found), [undefined, undefined, undefined, undefined]);
 });
 
@@ -128,7 +128,7 @@ test('a repeated lie is reported only once it has happened again', () => {
 
 test('a lie is no longer the latest event once its machine is honest, or another one lies', () => {
   const latest = (changes: Record<number, Partial<Report>>) => facts(changes, { news: [madeUp(100)] }).latest?.machine;
-  assert.deepEqual([{ 2: CORRUPT }, {}, { 3: CORRUPT }].map(latest), [2, undefined, undefined]);
+  assert.deepEqual([latest({ 2: CORRUPT }), latest({}), latest({ 3: CORRUPT })], [2, undefined, undefined]);
 });
 
 test('a censor is announced while it leads, and is reported once it has lost the lead', () => {
