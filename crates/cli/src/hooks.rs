@@ -96,6 +96,12 @@ impl Hooks for AppOption {
         })
     }
 
+    fn restore_advice(&self, home: &Path) -> Option<String> {
+        let advice = "If a chat user of the lost machine is missing here, `outvote chat recover` gets that \
+            account back with its recovery code. Pass it the same --home, once the cluster is running.";
+        App::of_home(home, self.app).is_ok_and(|app| app == App::Chat).then(|| advice.into())
+    }
+
     fn removal_warning(&self) -> Option<String> {
         Some(format!(
             "{BROWSER_KEYS}. Its owner must keep client/ in the replica directory if client/ holds chat keys"
