@@ -1,12 +1,15 @@
 //! Tests that the ports of an invitation-only chat reveal nothing private to an uninvited user.
 
 use crate::PROGRAM;
+use crate::chat::bot_failures::Silent;
 use crate::door::{answer, chat, get, request, start};
 use outvote::protocol::{Operation, Sequence};
 use outvote::{Client, CommitteeFile, KeyPair};
-use outvote_chat::devices::{DeviceEntry, DeviceList};
+use outvote_chat::devices::{Chain, DeviceEntry};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, RoomName};
+use outvote_chat_client::session::ChatSession;
 use outvote_crypto::{KeyFile, KeyRole, sign_author};
+use outvote_operator::common::home_dir::HomeDir;
 use outvote_session::SignedResponse;
 use outvote_testkit::proxy::{Conditions, Delay, Link, Proxy};
 use outvote_testkit::{PATIENCE, Stage, all_reach_each_other, until, until_async};
@@ -250,14 +253,21 @@ fn a_stranger_learns_no_name_room_or_message_on_any_port() {
     assert_eq!(found_in(of_all_routes(port, key, &by(&owner), 0).as_bytes()), WORDS[..11]);
 
     reads_by_token(&stage, port, &hers, &eves);
-    runtime.block_on(loses_her_device(&file, &owner, &mut events));
+    let session =
+        ChatSession::new(HomeDir::new(stage.path("net")).dir(), Some(OWNER.into()), Arc::new(Silent));
+    let chain = runtime.block_on(session.devices_of(owner.public_key())).unwrap();
+    runtime.block_on(loses_her_device(&file, (&owner, &chain), &mut events));
     let mut rest = String::new();
     std::io::Read::read_to_string(&mut live, &mut rest).expect("the stream ends");
     assert!(!rest.contains(&hex::encode("too late")), "{rest}");
 }
 
 /// She posts in a request that arrives early, and another device revokes her first one and writes.
-async fn loses_her_device(file: &CommitteeFile, owner: &KeyPair, events: &mut BufReader<TcpStream>) {
+async fn loses_her_device(
+    file: &CommitteeFile,
+    (owner, chain): (&KeyPair, &Chain),
+    events: &mut BufReader<TcpStream>,
+) {
     let (next, clients) =
         (Arc::new(KeyPair::from_seed([4; 32])), Domain::clients(&file.committee.cluster_id()));
     let send = async |nonce: u64, author: &KeyPair, operation: ChatOperation| {
@@ -281,9 +291,8 @@ async fn loses_her_device(file: &CommitteeFile, owner: &KeyPair, events: &mut Bu
     let _first = send(1, owner, ChatOperation::Join { room: OPEN.into() }).await;
     // The block that executes it does not have its bytes.
     hear(events, CLOSED);
-    let devices = BoundedVec::truncated(vec![DeviceEntry::again(next.public_key())]);
-    let previous = outvote::Digest(owner.public_key().0);
-    let list = DeviceList { number: 1, previous, devices, codes: BoundedVec::default() };
+    let devices = vec![DeviceEntry::again(next.public_key())];
+    let list = chain.next(|_, record| record.is_code, devices, Vec::new()).unwrap();
     let _struck = send(3, owner, ChatOperation::SetDevices { list }).await;
     let (late, _session, _links) = send(4, &next, post(OPEN, "too late")).await;
     let finished = late.finished().await.unwrap();

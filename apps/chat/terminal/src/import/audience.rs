@@ -2,6 +2,7 @@
 
 use crate::context::CommandContext;
 use crate::error::CommandError;
+use outvote_chat::sealed::is_random_name;
 use outvote_chat::view::People;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title, composed};
 use outvote_chat_client::e2ee::Device;
@@ -54,7 +55,7 @@ impl Audience {
             Err(failure) if failure.is_rejection() => {
                 let is_unfinished =
                     device.as_ref().is_some_and(|device| device.keyring().is_being_created(room));
-                if context.is_encrypted(room) && !is_unfinished {
+                if (context.is_encrypted(room) || is_random_name(room)) && !is_unfinished {
                     return Err(CommandError::from(failure).with_room_names(&context.room_names()));
                 }
                 return Self::of_new_room(device.is_some(), room, wants_private || is_unfinished);

@@ -247,7 +247,7 @@ impl Seek for ChangingFile {
     }
 }
 
-pub(super) struct Silent;
+pub(crate) struct Silent;
 
 impl Frontend for Silent {
     fn notice(&self, _: &Notice) {}

@@ -4,7 +4,7 @@
 mod access;
 mod all_lie;
 mod bot;
-mod bot_failures;
+pub(crate) mod bot_failures;
 pub(crate) mod devices;
 mod devices_all_lie;
 mod erasure;

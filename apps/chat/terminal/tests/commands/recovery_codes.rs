@@ -37,8 +37,8 @@ fn recover(stage: &Stage, home: &str, code: &str) {
 fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
-    stage.done(&["testnet", "-o", "net", "--mode", "federated", "-n", "1", "--starting-port", &port]);
-    let replica = Running::start(&stage, HOME);
+    stage.done(&["testnet", "-o", "net", "--mode", "federated", "-n", "3", "--starting-port", &port]);
+    let [replica, _second, _third] = [0, 1, 2].map(|id| Running::start(&stage, &format!("net/replica-{id}")));
     wait_for_quorum(&stage, HOME);
     let adas_code = save_code(at_terminal(&stage, &["chat", "register", "ada", "--home", HOME]));
     let invited = chat(&stage, (HOME, "ada"), &["invite", "lobby"]);
@@ -62,7 +62,7 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
 
     stage.done(&["backup", "backup", "--home", HOME]);
     drop(replica);
-    fs::remove_dir_all(stage.path("net")).unwrap();
+    fs::remove_dir_all(stage.path(HOME)).unwrap();
     let _restored = restore(&stage);
     let home = "restored";
     assert!(!stage.path("restored/client/identities/ada.key").exists(), "a thief cannot read her rooms");
@@ -79,7 +79,7 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
 fn restore(stage: &Stage) -> Running {
     let restored =
         Running::of(stage.command(&["restore", "backup", "--yes", "--home", "restored"]), stage, ".");
-    restored.says(&["The replica runs until you stop"]);
+    restored.says(&["votes again"]);
     restored
 }
 

@@ -65,6 +65,7 @@ fn a_stranger_delays_neither_an_operator_nor_the_answer_to_a_link_that_has_ended
 
     // Ada invites Cy, and then bans him. His first rejection makes the replicas look him up again.
     assert_eq!(chat(0, &["register", "cy"]).code, 0);
+    assert_eq!(chat(0, &["send", "lobby", "hello", "--as", "cy"]).code, 0);
     let ban = chat(0, &["ban", "lobby", "cy", "--as", "ada"]);
     assert_eq!(ban.code, 0, "{ban:?}");
     let text = "x".repeat(4_000);

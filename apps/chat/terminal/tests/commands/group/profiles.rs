@@ -39,7 +39,7 @@ pub(super) fn both_names_are_shown_and_nobody_poses_as_a_friend(group: &Group) {
 
     // An import of that output finds the unique names.
     fs::write(group.stage.path("copy.txt"), history).unwrap();
-    group.text(BEN, &["import", "copy.txt", "--room", "copy", "--public"]);
+    group.text(BEN, &["import", "copy.txt", "--room", "copy"]);
     let copied = group.json(BEN, &["history", "copy"]);
     let nicks: Vec<_> = copied["messages"].as_array().unwrap().iter().map(|one| &one["nick"]).collect();
     assert_eq!(nicks, ["ada", "Ada: Byron", "Ada (@ada)"]);
