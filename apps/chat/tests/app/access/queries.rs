@@ -97,6 +97,7 @@ pub(super) async fn is_granted(world: &World, role: Role, kind: &Query, room: &s
     let wanted = match kind {
         Query::Rooms { .. } | Query::MyRooms { .. } | Query::Titles { .. } => room,
         Query::Directory { .. } => "hermit",
+        Query::Offer { .. } => "host",
         _ => "",
     };
     // Anybody can also send the query without a signature.

@@ -270,10 +270,10 @@ impl World {
         })
         .await;
         let choices = ["yes", "no"].map(|label| PollChoice { label: label.into(), places: 0 });
-        let poll =
-            PollContent::new("Well?".into(), choices.into(), None).unwrap().encode(WallTime(1), [1; 16]);
-        let content = Blob::new(poll).unwrap();
-        let poll = ChatOperation::PostContent { room: room.into(), notify: BoundedVec::default(), content };
+        let poll = PollContent::new("Well?".into(), choices.into(), None).unwrap();
+        let content = Blob::new(poll.encode(WallTime(1), [1; 16])).unwrap();
+        let notify = BoundedVec::truncated(vec![poll.tag()]);
+        let poll = ChatOperation::PostContent { room: room.into(), notify, content };
         let poll = self.host_does(poll).await["index"].as_u64().unwrap();
         let (blob, blob_index) = self.post_blob(room).await;
         let reserved = self.reserve(room).await;
