@@ -21,7 +21,10 @@ fn the_tables_of_confusable_characters_and_of_case_never_change() {
             writeln!(all, "{:x} {shape} {folded}", u32::from(character)).unwrap();
         }
     }
-    assert_eq!(Digest::of(all.as_bytes()).to_hex(), "DIGEST");
+    assert_eq!(
+        Digest::of(all.as_bytes()).to_hex(),
+        "f19339de19c83e7ad4853cd2e14d95c3d61353163381c13762e0a72f78744d34"
+    );
 }
 
 // G89
