@@ -201,6 +201,7 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     assert_eq!(fs::read(stage.path("gus/committee.toml")).unwrap(), before);
     let mut at_gus = terminal(&join);
     answer(&at_gus, "Continue with these machines? [y/N]", "y");
+    answer(&at_gus, "Have you saved it? [y/N]", "y");
     assert_eq!(at_gus.ended(), Some(0), "{}", at_gus.shown());
     assert_eq!(texts(&stage, "hut", "gus"), written);
     check_file(&stage, &file);
