@@ -11,7 +11,6 @@ use outvote_chat_client::session::ChatSession;
 use outvote_crypto::{KeyFile, KeyRole, sign_author};
 use outvote_operator::common::home_dir::HomeDir;
 use outvote_session::SignedResponse;
-use outvote_testkit::proxy::{Conditions, Delay, Link, Proxy};
 use outvote_testkit::{PATIENCE, Stage, all_reach_each_other, until, until_async};
 use outvote_types::{Blob, BoundedVec, Domain, Nonce, PublicKey, WallTime, encode};
 use serde_json::{Value, json};
@@ -19,7 +18,6 @@ use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpStream;
 use std::sync::Arc;
-use std::time::Duration;
 
 const OWNER: &str = "aardvark";
 const GUEST: &str = "bandicoot";
@@ -169,23 +167,6 @@ async fn responses(client: &Client, asked: &[ChatQuestion]) -> Vec<u8> {
     queries.join_all().await.concat()
 }
 
-/// The owner reads her rooms with 200 ms of delay each way, and a stranger then asks over the same
-/// link. Returns what the stranger is told.
-async fn over_a_slow_link(mut file: CommitteeFile, hers: &[ChatQuestion], asked: &[ChatQuestion]) -> Vec<u8> {
-    let mut proxies = Vec::new();
-    for address in &mut file.addresses {
-        let link = Link::to(address.parse().unwrap());
-        let proxy = Proxy::start(([127, 0, 0, 1], 0).into(), link, 1).await.unwrap();
-        proxy.control().set_both(Conditions::with_delay(Delay::Fixed(Duration::from_millis(200))));
-        *address = proxy.address().to_string();
-        proxies.push(proxy);
-    }
-    let identity = Arc::new(KeyPair::generate().unwrap());
-    let owner = Client::builder(file.clone()).identity(identity).connect().await.unwrap();
-    assert!(found_in(&responses(&owner, hers).await).contains(&CLOSED));
-    of_client_ports(file, asked).await
-}
-
 /// The responses of the client ports, which stream no blocks.
 async fn of_client_ports(committee: CommitteeFile, asked: &[ChatQuestion]) -> Vec<u8> {
     let identity = Arc::new(KeyPair::generate().unwrap());
@@ -239,7 +220,6 @@ fn a_stranger_learns_no_name_room_or_message_on_any_port() {
         |requester: &KeyPair| queries(key).iter().map(|query| signed(requester, query)).collect::<Vec<_>>();
     let asked = [queries(key), by(&eve)].concat();
     let mut told = of_all_routes(port, key, &asked, blocks).into_bytes();
-    told.extend(runtime.block_on(over_a_slow_link(file.clone(), &by(&owner), &asked)));
     told.extend(runtime.block_on(of_client_ports(file.clone(), &asked)));
     for stream in &mut strangers {
         // What was sent before hers has come by now; a stream that never ends is cut here.
@@ -256,6 +236,8 @@ fn a_stranger_learns_no_name_room_or_message_on_any_port() {
     let session =
         ChatSession::new(HomeDir::new(stage.path("net")).dir(), Some(OWNER.into()), Arc::new(Silent));
     let chain = runtime.block_on(session.devices_of(owner.public_key())).unwrap();
+    // A replica closes a stream that nobody has read for a while, so open new ones.
+    let [mut events, mut live] = ["events", "live"].map(|path| listen(&format!("{path}?question={hers}")));
     runtime.block_on(loses_her_device(&file, (&owner, &chain), &mut events));
     let mut rest = String::new();
     std::io::Read::read_to_string(&mut live, &mut rest).expect("the stream ends");

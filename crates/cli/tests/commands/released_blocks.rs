@@ -12,7 +12,7 @@ use outvote_chat::{
 use outvote_crypto::sign_body;
 use outvote_ledger::Members;
 use outvote_node::StoppedReplica;
-use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, Sequence, WallTime};
+use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::sync::{Arc, Mutex};
