@@ -169,7 +169,8 @@ async function deleteAndRetry(page: Page, { cluster }: HttpsChat): Promise<void>
   await page.getByRole('button', { name: 'More', exact: true }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
-  await expect.poll(statuses).toEqual([404, 404, 404, 404]);
+  // R16: a private application does not tell a missing blob from a forbidden one.
+  await expect.poll(statuses).toEqual([403, 403, 403, 403]);
   await stall(page, 0);
   await waiting(page).getByRole('button', { name: 'Try again' }).click();
   await expect.poll(() => chunksOf(page, 'PUT')).toContain(0);
