@@ -276,7 +276,7 @@ pub enum ChatQuestion {
         room: String,
     } = 28,
     /// Wraps a query that a replica signs on behalf of its HTTP clients. Returns the response to
-    /// the inner query, limited to data that every user of the chat may read.
+    /// the inner query, limited to data that the lobby's members may read.
     Vouched {
         /// The replica's signature on [`ChatQuestion::statement`]. Like a user's signature, it
         /// expires after ten minutes.
