@@ -39,7 +39,7 @@ pub(crate) fn offer_code(session: &ChatSession) -> Result<(), CommandError> {
     Ok(())
 }
 
-/// Asks a user who has no recovery code whether to create one. It asks once, and only at a terminal.
+/// Asks a user who has no recovery code whether to create one. It asks once, at a terminal.
 pub(crate) async fn ask_for_code(context: &CommandContext) -> Result<(), CommandError> {
     let question = "You have no recovery code, so losing your devices would mean losing your name and your encrypted \
         rooms. Create one now?";

@@ -48,7 +48,7 @@ impl OwnMarks {
             None => reading != Reading::default(),
         };
         if is_due {
-            // U29: a position that was reached without sharing must not be repeated as a shared one.
+            // U29: a position that was reached without sharing must not be shared later.
             let has_read = (reading.next, reading.waiting) != (before.next, before.waiting);
             let mut news = if has_read { reading } else { Reading::default() };
             news.is_typing = reading.is_typing;

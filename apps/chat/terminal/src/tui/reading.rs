@@ -129,7 +129,7 @@ mod tests {
     use ratatui::backend::TestBackend;
     use ratatui::crossterm::event::{Event, KeyCode};
 
-    /// Ada has read the lobby's first message, and watches it on a screen with ten rows for messages.
+    /// Ada has read the lobby's first message, and watches it on a screen with ten free rows.
     fn watching() -> State {
         let marks = vec![ReadMark { room: "lobby".into(), next: 1 }];
         let mut state = State::new("ada".into(), PublicKey([1; 32]), marks, Some("lobby".into()));

@@ -99,7 +99,7 @@ fn open(stage: &Stage, runtime: &Runtime, home: &str, name: &str) -> (ChatClient
     (client, notices)
 }
 
-/// P17: the strangers' budget is used up meanwhile, so a request that counted against it would wait.
+/// P17: the strangers' budget is used up, so a request that counted against it would wait.
 fn ordinary_use_never_has_to_wait(stage: &Stage, runtime: &Runtime, [adas_home, bens_home]: [&str; 2]) {
     let as_ada = |words: &[&str]| {
         let done = stage.done(&[&["chat"], words, &["--home", adas_home]].concat());
