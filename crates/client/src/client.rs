@@ -388,6 +388,12 @@ impl Client {
         self.ask(|responder| Command::IsToldBusy { responder }).await.unwrap_or(false)
     }
 
+    /// Returns true if this client's requests have made no progress for a while.
+    #[doc(hidden)]
+    pub async fn is_stalled(&self) -> bool {
+        self.ask(|responder| Command::IsStalled { responder }).await.unwrap_or(false)
+    }
+
     pub(crate) async fn report(
         &self,
         replica: ReplicaId,

@@ -131,6 +131,9 @@ pub(crate) enum Command {
     IsToldBusy {
         responder: Responder<bool>,
     },
+    IsStalled {
+        responder: Responder<bool>,
+    },
     Links {
         responder: Responder<Vec<ConnectionState>>,
     },

@@ -122,9 +122,13 @@ impl CommitteeDiscovery {
     pub(crate) fn on_iteration(&mut self, now: Instant, is_waiting: bool) {
         if !is_waiting {
             self.progress_at = now;
-        } else if now.0.saturating_sub(self.progress_at.0) >= SEARCH_INTERVAL_US {
+        } else if self.is_stalled(now) {
             self.suspect_change(now);
         }
+    }
+
+    pub(crate) const fn is_stalled(&self, now: Instant) -> bool {
+        now.0.saturating_sub(self.progress_at.0) >= SEARCH_INTERVAL_US
     }
 }
 

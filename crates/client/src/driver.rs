@@ -274,6 +274,7 @@ impl Driver {
             Command::Inspect { replica, what, responder } => self.inspect(replica, what, responder),
             Command::Behave { replica, behaviour, responder } => self.behave(replica, &behaviour, responder),
             Command::IsToldBusy { responder } => respond(responder, Ok(self.pool.is_told_busy())),
+            Command::IsStalled { responder } => respond(responder, Ok(self.discovery.is_stalled(now))),
             Command::Links { responder } => respond(responder, Ok(self.link_states())),
         }
     }

@@ -68,7 +68,7 @@ mod logging;
 mod program_commands;
 
 use command_line::{command, https, parameters};
-use diagnosis::{advice, blob_status, disk_status, fork, membership, rejoining, stuck_commands, votes};
+use diagnosis::{advice, blob_status, disk_status, fork, membership, rejoining, stuck_commands};
 use directory::snapshot_marker;
 use embedding::{nat_traversal, program, web};
 use logging::{log_filter, log_writer};

@@ -116,6 +116,8 @@
 //! In the repository, `examples/chat.rs` is a group chat with a lying replica,
 //! `examples/machines.rs` runs one replica per machine, and `examples/counter.rs` works with bytes.
 
+#[doc(hidden)]
+pub mod health;
 pub mod membership;
 pub mod prelude;
 pub mod replica;
@@ -137,6 +139,7 @@ pub use {
     application::{Answer, Application, Context, StateMachine, StateReader, StateWriter},
     client::{CallError, Client, ClientExt, Cursor, TypedClient},
     committee::{CommitteeFile, Mode, read_committee},
+    health::{Health, HealthWatch},
     keys::{KeyFile, KeyPair, KeyRole, PublicKey},
     proofs::Receipt,
     protocol::Digest,

@@ -8,20 +8,20 @@ use crate::common::failure::Failure;
 use crate::common::following;
 use crate::common::history_report;
 use crate::common::home_dir::HomeDir;
-use crate::common::logic_report::LogicReport;
+use crate::common::logic_report;
 use crate::common::output::Output;
 use crate::common::rules_report::RulesReport;
 use crate::common::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
-use crate::common::upgrade_report::UpgradeReport;
+use crate::common::upgrade_report;
 use crate::disk_status;
 use crate::fork::{Divergence, Fork};
 use crate::membership;
 use crate::overlay::{Paths, key_in_address};
 use crate::stuck_commands;
-use crate::votes::{QuorumStatus, Votes};
 use clap::Args;
 use outvote::NodeDir;
 use outvote::client::VersionMismatch;
+use outvote::health::{Health, LogicSummary, QuorumStatus, ReleaseSummary};
 use outvote_node::backup::Record;
 use outvote_node::status::DiskLevel;
 use outvote_node::status::LogicStatus;
@@ -50,9 +50,10 @@ impl Status {
         let failure = super::backup::daily_failure(&NodeDir::new(self.home_dir.path()));
         let json = JsonOutput {
             cluster: &report,
+            health: report.survey().health(),
             rules: RulesReport::of(&report),
-            logic: LogicReport::of(&report),
-            upgrade: UpgradeReport::of(&report),
+            logic: report.logic(),
+            upgrade: report.upgrade(),
             paths: paths.as_ref().map(Paths::to_json),
             backup: backup.as_ref().map(|last| serde_json::to_value(last).unwrap_or_default()),
             backup_failure: failure.as_deref(),
@@ -70,12 +71,13 @@ impl Status {
 struct JsonOutput<'a> {
     #[serde(flatten)]
     cluster: &'a ClusterStatus,
+    health: Health,
     #[serde(skip_serializing_if = "Option::is_none")]
     rules: Option<RulesReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    logic: Option<LogicReport>,
+    logic: Option<LogicSummary>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    upgrade: Option<UpgradeReport>,
+    upgrade: Option<ReleaseSummary>,
     #[serde(flatten)]
     paths: Option<Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -101,7 +103,8 @@ fn to_text(report: &ClusterStatus, paths: Option<&Paths>, stopped: &StoppedRepli
     let cluster = report.cluster.as_str();
     let mut text =
         format!("cluster {}: {}\n", cluster.get(..16).unwrap_or_default(), fault_tolerance(report));
-    text.extend(LogicReport::of(report).map(|logic| logic.to_text() + "\n"));
+    text.push_str(&(report.describe_health() + "\n"));
+    text.extend(report.logic().map(|logic| logic_report::describe(&logic) + "\n"));
     text.extend(RulesReport::of(report).map(|rules| rules.to_text() + "\n"));
     text.extend(history_report::describe(report).map(|history| history + "\n"));
     text.push('\n');
@@ -149,7 +152,7 @@ fn to_text(report: &ClusterStatus, paths: Option<&Paths>, stopped: &StoppedRepli
 /// Returns warnings to print below the table, about problems that it hides or does not show.
 fn warnings(report: &ClusterStatus, stopped: &StoppedReplicas) -> Vec<String> {
     let mut warnings = Vec::new();
-    let votes = Votes::count(report);
+    let votes = report.votes();
     let shortage = || {
         votes.shortage().map(|shortage| match votes.quorum_status() {
             QuorumStatus::Lost => {
@@ -165,16 +168,19 @@ fn warnings(report: &ClusterStatus, stopped: &StoppedReplicas) -> Vec<String> {
     let stuck = stuck_commands::problems(report).into_iter().map(|(problem, _)| problem);
     warnings
         .extend(stuck.chain(states).map(|problem| format!("{problem}. Run `outvote doctor` for the remedy")));
-    let upgrade = UpgradeReport::of(report).map(|upgrade| upgrade.describe(report));
+    let upgrade = report.upgrade().map(|upgrade| upgrade_report::describe(&upgrade, report));
     match upgrade {
         // The votes of another release cannot be counted from here.
         Some((found, fix)) => warnings.extend(split.into_iter().chain([format!("{found}: {fix}")])),
         None => warnings.extend(split.or_else(shortage)),
     }
     warnings.extend(membership::warnings(report, stopped));
-    let action = LogicReport::of(report).and_then(|logic| logic.action);
-    warnings
-        .extend(action.map(|action| action.describe(report)).map(|(found, fix)| format!("{found}: {fix}")));
+    let action = report.logic().and_then(|logic| logic.action);
+    warnings.extend(
+        action
+            .map(|action| logic_report::describe_action(&action, report))
+            .map(|(found, fix)| format!("{found}: {fix}")),
+    );
     warnings.extend(RulesReport::of(report).iter().flat_map(|rules| rules.obstacles(report)));
     warnings.extend(disk_status::warnings(report));
     warnings.extend(blob_status::warnings(report));

@@ -97,6 +97,7 @@ async fn merge(
         let mut replica = replica_entry(file, responses.get(id.index()).and_then(Option::as_ref), id);
         let clock = clocks.get(id.index()).copied().flatten();
         replica.own.id = id.0;
+        replica.link_key = committee.member(id).map(|member| member.link_key).unwrap_or_default();
         replica.own.clock_ahead_us = clock.map(|clock| clock.ahead_us);
         replica.own.clock_wrong = has_majority && clock.is_some_and(|clock| clock.is_off);
         replica.reached_by = reached_by(file, &reports, id);

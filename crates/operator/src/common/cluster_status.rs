@@ -1,13 +1,16 @@
 //! The status of a whole cluster, merged from the responses of all its replicas.
 
+use crate::common::address::is_loopback_address;
 use crate::common::evidence_report::VerifiedProof;
+use crate::membership::replica_label;
 use outvote::client::VersionMismatch;
+use outvote::health::{LogicSummary, Observation, Reach, ReleaseSummary, Survey, Votes};
 use outvote_node::status::{
     BlobCounts, ChangeStatus, DiskStatus, ExecutionStatus, Forgery, ForkStatus, LogicStatus, PushStatus,
     ReplicaStatus, RulesStatus, Standing, UsedUpBudget,
 };
 use outvote_node::{CommandName, CommandStage};
-use outvote_types::Mode;
+use outvote_types::{Mode, PublicKey};
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -59,6 +62,36 @@ pub struct ClusterStatus {
 }
 
 impl ClusterStatus {
+    /// Returns the facts from which the library works out the cluster's health.
+    pub(crate) fn survey(&self) -> Survey {
+        let members = self.replicas.iter().map(MemberStatus::observation).collect();
+        Survey { f: self.f, quorum: self.quorum, members }
+    }
+
+    pub(crate) fn votes(&self) -> Votes {
+        Votes::count(&self.survey())
+    }
+
+    pub(crate) fn logic(&self) -> Option<LogicSummary> {
+        LogicSummary::of(&self.survey())
+    }
+
+    pub(crate) fn upgrade(&self) -> Option<ReleaseSummary> {
+        ReleaseSummary::of(&self.survey())
+    }
+
+    /// Returns the line with which `status` and `doctor` show the cluster's health.
+    pub(crate) fn describe_health(&self) -> String {
+        let label = |key: &PublicKey| {
+            self.replicas
+                .iter()
+                .find(|replica| replica.link_key == *key)
+                .map(replica_label)
+                .unwrap_or_default()
+        };
+        format!("health: {}", self.survey().health().describe(label))
+    }
+
     /// Returns the highest value of `field` that an honest replica supports, assuming that up to
     /// `f` replicas exaggerate. If at most `f` respond, returns the lowest value.
     pub fn confirmed_maximum(&self, field: fn(&MemberStatus) -> u64) -> u64 {
@@ -83,6 +116,7 @@ fn mode_name<S: Serializer>(mode: &Mode, serializer: S) -> Result<S::Ok, S::Erro
 pub struct MemberStatus {
     /// The entry as the member reported it, apart from its ID, clock offset and time offline.
     pub own: ReplicaStatus,
+    pub link_key: PublicKey,
     /// The machine's name in the committee file.
     pub name: String,
     /// `Member` or `Behind`. `None` if the replica is offline.
@@ -122,6 +156,27 @@ pub struct MemberStatus {
 }
 
 impl MemberStatus {
+    fn observation(&self) -> Observation {
+        let is_foreign = !self.other_cluster.is_empty() || self.version_mismatch.is_some();
+        let reach = match (self.reachable, self.reached_by.is_empty()) {
+            (true, _) => Reach::Responds,
+            // Nobody else can reach a replica on this machine if this machine cannot.
+            _ if is_foreign || is_loopback_address(&self.address) => Reach::Offline,
+            (_, false) => Reach::ByPeers,
+            (_, true) => Reach::Unknown,
+        };
+        Observation {
+            link_key: self.link_key,
+            reach,
+            own: self.own.clone(),
+            is_behind: self.is_behind(),
+            is_stalled: self.execution.stalled.is_some(),
+            version_mismatch: self.version_mismatch,
+            logic: self.logic.clone(),
+            disk: self.disk,
+        }
+    }
+
     /// Returns true if the replica cannot vote until it has copied the blocks of earlier epochs.
     pub fn is_behind(&self) -> bool {
         self.standing == Some(Standing::Behind)

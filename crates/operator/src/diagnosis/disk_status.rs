@@ -6,8 +6,7 @@ pub(crate) const REMEDY: &str = "free some space, or enlarge the disk. No restar
 
 /// Describes the refusal of writes, if more replicas report it than could be lying.
 pub(crate) fn refusal(report: &ClusterStatus) -> Option<&'static str> {
-    let refusing = report.replicas.iter().filter(|replica| replica.disk.refuses_writes);
-    (refusing.count() > report.f).then_some("too few replicas have disk space, so new writes are refused")
+    report.survey().refuses_writes().then_some("too few replicas have disk space, so new writes are refused")
 }
 
 /// Returns the warnings for `outvote status`.

@@ -5,10 +5,9 @@ use crate::advice::{StoppedReplicas, replacement_hint, voteless_hint};
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::common::following::FETCH_ADVICE;
 use crate::common::time_format::{DAY_US, day, format_duration, now_us};
-use crate::common::upgrade_report::UpgradeReport;
 use crate::hooks::Hooks;
 use crate::rejoining::approval_warning;
-use crate::votes::{QuorumStatus, Votes};
+use outvote::health::QuorumStatus;
 use outvote_node::status::{ChangeStatus, ForkStatus};
 use outvote_text::{escape, escape_name};
 use std::path::Path;
@@ -45,7 +44,7 @@ pub(crate) fn offline_text(replica: &MemberStatus) -> Option<String> {
 
 /// Describes the effect of another failure, if a vote is missing but a quorum remains.
 pub(crate) fn next_failure(report: &ClusterStatus) -> Option<String> {
-    let votes = Votes::count(report);
+    let votes = report.votes();
     let voting = votes.voting + votes.reachable_by_peers;
     let spare = voting.checked_sub(votes.needed).filter(|_| voting < votes.n)?;
     Some(match spare {
@@ -180,7 +179,7 @@ fn replacement_text(replica: &MemberStatus) -> Option<String> {
 /// Returns all membership remarks for `outvote status`.
 pub(crate) fn warnings(report: &ClusterStatus, stopped: &StoppedReplicas) -> Vec<String> {
     let mut warnings = Vec::new();
-    let can_change = Votes::count(report).quorum_status() == QuorumStatus::Available;
+    let can_change = report.votes().quorum_status() == QuorumStatus::Available;
     for replica in &report.replicas {
         if let Some(hint) = stopped.hint(replica) {
             let label = replica_label(replica);
@@ -211,7 +210,7 @@ pub(crate) fn warnings(report: &ClusterStatus, stopped: &StoppedReplicas) -> Vec
     }
     warnings.extend(report.replicas.iter().filter_map(replacement_text));
     warnings.extend(next_failure(report));
-    if is_unreachable(report) && !report.demo && UpgradeReport::of(report).is_none() {
+    if is_unreachable(report) && !report.demo && report.upgrade().is_none() {
         warnings.push(format!("no replica responds. {FETCH_ADVICE}"));
     }
     warnings.extend(report.changes.iter().map(|change| describe_change_with_fix(change, report)));

@@ -11,4 +11,3 @@ pub(crate) mod membership;
 pub mod proof_file;
 pub(crate) mod rejoining;
 pub(crate) mod stuck_commands;
-pub(crate) mod votes;

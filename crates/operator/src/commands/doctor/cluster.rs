@@ -10,15 +10,15 @@ use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::common::evidence_report::VerifiedProof;
 use crate::common::following::FETCH_ADVICE;
 use crate::common::history_report;
-use crate::common::logic_report::LogicReport;
+use crate::common::logic_report;
 use crate::common::rules_report::RulesReport;
 use crate::common::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
-use crate::common::upgrade_report::UpgradeReport;
+use crate::common::upgrade_report;
 use crate::fork::{Divergence, Fork};
 use crate::membership::{self, Obstacle};
 use crate::rejoining::approval_warning;
-use crate::votes::{QuorumStatus, Votes};
 use outvote::CommitteeFile;
+use outvote::health::{QuorumStatus, Votes};
 use outvote_node::demo_directory;
 use outvote_node::replica_list;
 use outvote_node::status::Forgery;
@@ -51,7 +51,7 @@ pub(super) fn examine(
         findings.push(Finding::fail("committee", message, fix));
     }
     findings.push(trust(report));
-    if membership::is_unreachable(report) && !report.demo && UpgradeReport::of(report).is_none() {
+    if membership::is_unreachable(report) && !report.demo && report.upgrade().is_none() {
         let fix = format!(
             "check this machine's network connection, and that the replicas are running. {FETCH_ADVICE}"
         );
@@ -124,9 +124,11 @@ fn changes(report: &ClusterStatus, findings: &mut Vec<Finding>) {
 
 /// Reports the application's named logic, and the machines that must act during an upgrade.
 fn logic(report: &ClusterStatus, findings: &mut Vec<Finding>) {
-    let Some(logic) = LogicReport::of(report) else { return };
-    let Some(action) = &logic.action else { return findings.push(Finding::pass("logic", logic.to_text())) };
-    let (found, fix) = action.describe(report);
+    let Some(logic) = report.logic() else { return };
+    let Some(action) = &logic.action else {
+        return findings.push(Finding::pass("logic", logic_report::describe(&logic)));
+    };
+    let (found, fix) = logic_report::describe_action(action, report);
     let finding = if action.pauses_writes() { Finding::fail } else { Finding::note };
     findings.push(finding("logic", found, fix));
 }
@@ -208,11 +210,11 @@ fn report_forgeries(replica: &MemberStatus, report: &ClusterStatus) -> Option<Fi
 /// Checks whether a quorum of replicas can vote, as far as this machine can tell.
 fn quorum(report: &ClusterStatus, home: &Path) -> Finding {
     // M18: replicas of another release are running, so none of the remedies below applies.
-    if let Some(upgrade) = UpgradeReport::of(report) {
-        let (found, fix) = upgrade.describe(report);
+    if let Some(upgrade) = report.upgrade() {
+        let (found, fix) = upgrade_report::describe(&upgrade, report);
         return Finding::fail("upgrade", found, fix);
     }
-    let votes = Votes::count(report);
+    let votes = report.votes();
     let Some(shortage) = votes.shortage() else {
         let Votes { n, needed, voting, reachable_by_peers, .. } = votes;
         let message = match reachable_by_peers {

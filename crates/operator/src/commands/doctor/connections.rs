@@ -4,7 +4,7 @@ use super::Finding;
 use crate::advice::{StoppedReplicas, needs_relay, replacement_hint};
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::membership::offline_text;
-use crate::votes::{QuorumStatus, Votes};
+use outvote::health::QuorumStatus;
 use outvote_node::replica_list;
 
 /// The advice for a replica whose public address has changed.
@@ -62,7 +62,7 @@ fn offline_fix(replica: &MemberStatus, report: &ClusterStatus) -> String {
         false => format!("{start}. If its address has changed, {NEW_ADDRESS}"),
     };
     // A replacement needs a quorum.
-    if Votes::count(report).quorum_status() == QuorumStatus::Available {
+    if report.votes().quorum_status() == QuorumStatus::Available {
         fix += &format!(". If it will not come back, {}", replacement_hint(replica.id, report));
     }
     fix

@@ -114,6 +114,8 @@ impl Doctor {
             replica_dir::examine(hooks, path, survey.as_ref().ok(), &mut findings);
         }
         let mut names = Vec::new();
+        let health = survey.as_ref().ok().map(|(_, report)| report.survey().health());
+        let heading = survey.as_ref().map(|(_, report)| report.describe_health() + "\n").unwrap_or_default();
         match survey {
             Ok((latest, mut report)) => {
                 let home = self.home_dir.path();
@@ -141,8 +143,8 @@ impl Doctor {
         let failed_checks = findings.iter().filter(|finding| !finding.ok).count();
         let is_complete = findings.iter().all(|finding| finding.is_checked);
         output.print(
-            &json!({"ok": failed_checks == 0, "complete": is_complete, "findings": findings}),
-            |_| to_text(&findings, failed_checks, &names),
+            &json!({"ok": failed_checks == 0, "complete": is_complete, "health": health, "findings": findings}),
+            |_| heading.clone() + &to_text(&findings, failed_checks, &names),
         )?;
         if failed_checks == 0 {
             Ok(())

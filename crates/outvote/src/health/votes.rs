@@ -1,37 +1,35 @@
-//! Determines from a status report whether enough replicas can vote.
+//! Determines from a survey whether enough replicas can vote.
 
-use crate::common::address::is_loopback_address;
-use crate::common::cluster_status::{ClusterStatus, MemberStatus};
-use outvote_node::clocks::prevents_voting;
+use super::{Observation, Reach, Survey};
 
 /// The number of replicas in each voting condition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Votes {
+pub struct Votes {
     /// The total number of replicas.
-    pub(crate) n: usize,
+    pub n: usize,
     /// The quorum size.
-    pub(crate) needed: usize,
+    pub needed: usize,
     /// Replicas that respond and can vote.
-    pub(crate) voting: usize,
+    pub voting: usize,
     /// Replicas that respond but have permanently lost their vote.
-    pub(crate) lost: usize,
+    pub lost: usize,
     /// Replicas that respond but cannot vote because their clock is wrong.
-    pub(crate) wrong_clocks: usize,
+    pub wrong_clocks: usize,
     /// Replicas that respond but cannot vote until they have copied the blocks of earlier epochs.
-    pub(crate) behind: usize,
+    pub behind: usize,
     /// Replicas that are certainly unavailable: they run on this machine and do not respond, or
     /// they belong to another cluster or have another wire version.
-    pub(crate) offline: usize,
+    pub offline: usize,
     /// Replicas that this machine cannot reach, but other replicas can.
-    pub(crate) reachable_by_peers: usize,
+    pub reachable_by_peers: usize,
     /// Replicas that neither this machine nor any responding replica can reach. They may still
     /// reach each other.
-    pub(crate) unreachable: usize,
+    pub unreachable: usize,
 }
 
 /// Whether the cluster has enough votes to commit blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum QuorumStatus {
+pub enum QuorumStatus {
     /// A quorum of replicas can vote.
     Available,
     /// Fewer than a quorum can vote.
@@ -41,34 +39,30 @@ pub(crate) enum QuorumStatus {
 }
 
 impl Votes {
-    pub(crate) fn count(report: &ClusterStatus) -> Self {
-        let mut votes = Self { n: report.n, needed: report.quorum, ..Self::default() };
-        for replica in &report.replicas {
-            *votes.place(replica) += 1;
+    /// Counts the members in each condition.
+    #[must_use]
+    pub fn count(survey: &Survey) -> Self {
+        let mut votes = Self { n: survey.members.len(), needed: survey.quorum, ..Self::default() };
+        for member in &survey.members {
+            *votes.place(member) += 1;
         }
         votes
     }
 
-    fn place(&mut self, replica: &MemberStatus) -> &mut usize {
-        if replica.reachable {
-            let has_wrong_clock = replica.clock_wrong && replica.clock_ahead_us.is_some_and(prevents_voting);
-            return match (replica.observer, has_wrong_clock) {
-                _ if replica.is_behind() => &mut self.behind,
-                (true, _) => &mut self.lost,
-                (_, true) => &mut self.wrong_clocks,
-                _ => &mut self.voting,
-            };
-        }
-        let is_reached = !replica.reached_by.is_empty();
-        let is_foreign = !replica.other_cluster.is_empty() || replica.version_mismatch.is_some();
-        match (is_loopback_address(&replica.address) || is_foreign, is_reached) {
-            (true, _) => &mut self.offline,
-            (_, true) => &mut self.reachable_by_peers,
-            _ => &mut self.unreachable,
+    fn place(&mut self, member: &Observation) -> &mut usize {
+        match member.reach {
+            Reach::Responds if member.is_behind => &mut self.behind,
+            Reach::Responds if member.own.observer => &mut self.lost,
+            Reach::Responds if member.has_wrong_clock() => &mut self.wrong_clocks,
+            Reach::Responds => &mut self.voting,
+            Reach::ByPeers => &mut self.reachable_by_peers,
+            Reach::Unknown => &mut self.unreachable,
+            Reach::Offline => &mut self.offline,
         }
     }
 
-    pub(crate) fn quorum_status(&self) -> QuorumStatus {
+    /// Returns whether a quorum can vote.
+    pub fn quorum_status(&self) -> QuorumStatus {
         if self.voting + self.reachable_by_peers >= self.needed {
             QuorumStatus::Available
         } else if self.unreachable + self.reachable_by_peers >= self.needed {
@@ -79,17 +73,17 @@ impl Votes {
     }
 
     /// Returns the number of replicas that do not respond to this machine, for any reason.
-    pub(crate) fn not_responding(&self) -> usize {
+    fn not_responding(&self) -> usize {
         self.offline + self.reachable_by_peers + self.unreachable
     }
 
     /// Returns how many replicas may be missing without losing the quorum.
-    pub(crate) fn spare(&self) -> usize {
+    pub fn spare(&self) -> usize {
         self.n.saturating_sub(self.needed)
     }
 
     /// Describes the conditions that the replicas counted in `voting` meet.
-    pub(crate) fn condition(&self) -> &'static str {
+    pub fn condition(&self) -> &'static str {
         match (self.lost + self.behind > 0, self.wrong_clocks > 0) {
             (false, false) => "respond",
             (true, false) => "respond and can vote",
@@ -100,7 +94,7 @@ impl Votes {
 
     /// Explains why there is no quorum, or why this machine cannot tell. Returns `None` if there is
     /// one.
-    pub(crate) fn shortage(&self) -> Option<String> {
+    pub fn shortage(&self) -> Option<String> {
         let Self { n, needed, voting, .. } = *self;
         match self.quorum_status() {
             QuorumStatus::Available => None,
