@@ -46,8 +46,8 @@ impl ConnectionState {
                 "a newer release of Outvote runs on {newer} of the {all} replicas, so upgrade this program"
             )),
             (older, _) => Some(format!(
-                "an older release of Outvote runs on {older} of the {all} replicas, whose operators must \
-                 upgrade (the operator command `status` names the machines)"
+                "an older release of Outvote runs on {older} of the {all} replicas, whose operators \
+                 must upgrade (`Health` names the machines)"
             )),
         }
     }
@@ -443,8 +443,8 @@ fn too_few_reachable(links: &[ConnectionState], reached: usize, needed: usize) -
         .collect();
     let remedy = match ConnectionState::upgrade_advice(links) {
         Some(advice) => format!("The releases differ: {advice}"),
-        None => "Start the offline replicas. If they were replaced or have moved, run the operator command \
-             `committee fetch --from ADDRESS` with an address from a current member's `committee show`"
+        None => "Start the offline replicas. If they were replaced or have moved, get the current \
+             committee file from a current member"
             .into(),
     };
     ClientError::TooFewReachable {

@@ -70,6 +70,8 @@ pub(crate) struct CommitteeDiscovery {
     search_requests: mpsc::Sender<bool>,
     /// When the client last made progress or had no outstanding requests.
     pub(crate) progress_at: Instant,
+    /// True if the requests were already stalled in the previous iteration.
+    was_stalled: bool,
     next_search_at: Instant,
     failed_attempts: u32,
 }
@@ -99,6 +101,7 @@ impl CommitteeDiscovery {
                 committees,
                 search_requests,
                 progress_at: Instant(0),
+                was_stalled: false,
                 next_search_at: Instant(0),
                 failed_attempts: 0,
             },
@@ -122,7 +125,13 @@ impl CommitteeDiscovery {
     pub(crate) fn on_iteration(&mut self, now: Instant, is_waiting: bool) {
         if !is_waiting {
             self.progress_at = now;
-        } else if self.is_stalled(now) {
+        }
+        let is_stalled = self.is_stalled(now);
+        // Somebody has begun to wait, and an absent replica may be back without having said so.
+        if !std::mem::replace(&mut self.was_stalled, is_stalled) && is_stalled {
+            self.committees.connector.retry_absent();
+        }
+        if is_stalled {
             self.suspect_change(now);
         }
     }

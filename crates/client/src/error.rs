@@ -20,7 +20,7 @@ pub enum ClientError {
     /// Enough replicas are connected, but they did not report the session's next nonce in time.
     #[error(
         "the replicas did not report this session's next nonce (request number) in time. They may still \
-         be catching up. Try again in a moment, or run the operator command `doctor` to find the cause"
+         be catching up. Try again in a moment, or call `Health::of` to find the cause"
     )]
     NotReady,
     /// A request to one specific replica received no response.
@@ -70,7 +70,7 @@ pub enum ClientError {
     QuestionTooLong,
     /// Too few replicas sent matching responses before the deadline.
     #[error(
-        "too few replicas sent matching responses before the deadline. Try again, or run the operator command `doctor` \
+        "too few replicas sent matching responses before the deadline. Try again, or call `Health::of` \
          to find the cause"
     )]
     Deadline,
@@ -108,8 +108,8 @@ pub enum ClientError {
     Border(#[from] outvote_types::EpochChangeError),
     /// No replica proved that the known committee descends from the cluster's genesis.
     #[error(
-        "no replica could prove the membership changes that led to this committee. Run the operator \
-         command `committee fetch --from ADDRESS` with an address from a running member's `committee show`"
+        "no replica could prove the membership changes that led to this committee. Get the current \
+         committee file from a running member"
     )]
     NoProofs,
 }

@@ -71,8 +71,9 @@ pub(crate) async fn serve(
 ) {
     let mut backoff = INITIAL_BACKOFF;
     let mut is_warned = false;
+    // The first attempt never waits, so that a new client soon learns who is unreachable.
+    let mut connected = connector.connect(&address, key, &limits).await;
     loop {
-        let connected = connector.connect(&address, key, &limits).await;
         let mismatch = connected.as_ref().err().and_then(TransportError::version_mismatch);
         let reason = match connected {
             Ok((reader, writer)) => {
@@ -100,10 +101,14 @@ pub(crate) async fn serve(
         if events.send(LinkEvent::Down(replica, reason, mismatch)).await.is_err() {
             return;
         }
-        tokio::select! {
-            () = tokio::time::sleep(backoff) => {}
+        let reconnecting = async {
+            tokio::time::sleep(backoff).await;
+            connector.reconnect(&address, key, &limits).await
+        };
+        connected = tokio::select! {
+            connected = reconnecting => connected,
             () = events.closed() => return,
-        }
+        };
         backoff = (backoff * 2).min(MAX_BACKOFF);
     }
 }

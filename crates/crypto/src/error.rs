@@ -9,7 +9,7 @@ use std::path::PathBuf;
 pub enum KeyFileError {
     /// The key file does not exist.
     #[error(
-        "no key file at {path}: pass the correct replica directory with --home, or restore the file from \
+        "no key file at {path}: check the path of the replica directory, or restore the file from \
          a backup. Keys are generated only for a new directory"
     )]
     Missing {
@@ -105,7 +105,7 @@ pub enum CommitteeError {
     /// A member's key is malformed or weak, so no honest key generator could have produced it.
     #[error(
         "the {which} key of member {member} is unusable (small order, not canonical, or not on the \
-         curve): ask that member for the key that `outvote init` printed"
+         curve): ask that member for the key in their public identity"
     )]
     UnusableKey {
         /// The member with the invalid key.

@@ -111,17 +111,17 @@ impl fmt::Display for Remedy {
             Self::InstallOwnCommittee => "Install the committee file of the cluster that has written this data",
             Self::KeepBehaviour => {
                 "First install a program that has this version of Outvote, and handles every command as before. \
-                 Once `status` shows its logic as active, you can install your change in any order"
+                 Once the replica's status shows its logic as active, you can install your change in any order"
             }
             Self::MoveStateAway => "Check the disk, move the file away and keep it, and try again",
             Self::LoadSnapshot => {
-                "Load the snapshot with `outvote snapshot restore FILE`, or with `Snapshot::restore` in your own \
-                 program. If data/state.redb exists, first move it away and keep it"
+                "Load the snapshot by calling `Snapshot::restore`. If data/state.redb exists, first \
+                 move it away and keep it"
             }
             Self::RestoreElsewhere => {
-                "Keep this directory, and continue from the latest backup in an empty directory, with `outvote \
-                 restore BACKUP --successor --home NEW`. Writes after that backup are lost. Then copy this \
-                 directory's client/ to NEW, because the backup may lack the users' keys"
+                "Keep this directory, and continue from the latest backup in an empty directory, as a \
+                 successor cluster. Writes after that backup are lost. Then copy this directory's \
+                 client/ there, because the backup may lack the users' keys"
             }
             Self::UseEmptyDirectory => "Pass an empty directory with --home",
             Self::PassBackup => "Pass a backup, as in `outvote restore BACKUP`",

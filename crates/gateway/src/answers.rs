@@ -94,7 +94,9 @@ pub async fn answer(
     let from = answers.reach(query.from.map(Sequence)).await?;
     let time_limit = answers.gateway.timeout_or(RESPONSE_TIMEOUT);
     let kept = timeout(time_limit, answers.signed(query_bytes, from)).await.map_err(|_| too_late())??;
-    Ok(json_response(answers.handle.falsified(&kept.answered).map_or(kept.json.clone(), |lie| json_of(&lie))))
+    Ok(json_response(
+        answers.handle.demo().falsified(&kept.answered).map_or(kept.json.clone(), |lie| json_of(&lie)),
+    ))
 }
 
 /// `POST /api/v1/answers`, for a query that is too long for a URL.

@@ -5,7 +5,7 @@ use crate::error::{disk_full, from_client};
 use axum::http::StatusCode;
 use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, SessionKey, SubmitResult};
 use outvote_crypto::{Check, Sign, Verifier, Verify};
-use outvote_node::{ApiError, NodeHandle, Report};
+use outvote_node::{ApiError, NodeHandle, Status};
 use outvote_types::disk_budget::has_query;
 use outvote_types::{Domain, PublicKey, Request, SequenceOffset, Signature};
 use std::collections::BTreeMap;
@@ -120,7 +120,7 @@ impl Gateway {
     }
 
     /// Returns this replica's status report on the cluster.
-    pub fn report(&self) -> Report {
+    pub fn report(&self) -> Status {
         self.handle.report()
     }
 

@@ -42,17 +42,6 @@ impl Role {
             Self::Newcomer
         }
     }
-
-    /// Returns the role's name in the status report.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Member => "member",
-            Self::Behind => "behind",
-            Self::Newcomer => "newcomer",
-            Self::Former => "former",
-        }
-    }
 }
 
 /// This node's identity and settings.

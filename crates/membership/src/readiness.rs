@@ -193,8 +193,8 @@ impl MembershipState {
             });
             let Explanation { code: obstacle, reason: waits_for, remedy } = obstacle.unwrap_or_default();
             ChangeReport {
-                id: change.id().to_hex(),
-                mode: change.mode.name(),
+                id: change.id(),
+                mode: change.mode,
                 leave: change.leave.iter().map(|id| id.0).collect(),
                 come: change.come.iter().map(|member| self.newcomer_report(entry, member, me)).collect(),
                 approved_by,
@@ -214,8 +214,8 @@ impl MembershipState {
             self.newcomer_obstacle(entry, member, me).unwrap_or_default();
         let place = self.addresses.place(&member.consensus_key).cloned().unwrap_or_default();
         LearnerReport {
-            consensus_key: member.consensus_key.to_hex(),
-            link_key: member.link_key.to_hex(),
+            consensus_key: member.consensus_key,
+            link_key: member.link_key,
             code: learner_code(member),
             address: place.address,
             http: place.http,

@@ -12,7 +12,7 @@ pub enum ChangeRejection {
     #[error(transparent)]
     Forbidden(#[from] ChangeError),
     /// This replica is not a member of the current committee.
-    #[error("this replica is not a member of the current committee: run the command on a member's machine")]
+    #[error("this replica is not a member of the current committee: do this on a member's machine")]
     NoMember,
     /// An address or name is not valid in a committee file.
     #[error(
@@ -23,7 +23,7 @@ pub enum ChangeRejection {
     /// Another machine of the cluster has this address.
     #[error(
         "{address} is the address of {owner}, so nothing was announced: check the host and the port. If this replica really took \
-         over that address, start it there and run `outvote committee set-address` again"
+         over that address, start it there and announce the address again"
     )]
     AddressTaken {
         /// The address that was refused.

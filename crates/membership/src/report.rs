@@ -1,15 +1,16 @@
 //! The parts of the status report that describe membership changes.
 
+use outvote_types::{Digest, Mode, PublicKey};
 use serde::Serialize;
 
 /// A membership change that has been proposed but has not taken effect yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ChangeReport {
-    /// The change's ID in hexadecimal.
-    pub id: String,
+    /// The change's ID.
+    pub id: Digest,
     /// The fault tolerance mode after the change.
-    pub mode: &'static str,
+    pub mode: Mode,
     /// The members that leave.
     pub leave: Vec<u16>,
     /// The machines that join.
@@ -36,10 +37,10 @@ pub struct ChangeReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct LearnerReport {
-    /// The key with which the machine will vote, in hexadecimal.
-    pub consensus_key: String,
-    /// The key that authenticates the machine's connections, in hexadecimal.
-    pub link_key: String,
+    /// The key with which the machine will vote.
+    pub consensus_key: PublicKey,
+    /// The key that authenticates the machine's connections.
+    pub link_key: PublicKey,
     /// A twelve-character fingerprint of both keys, which the machine's owner can read aloud for
     /// comparison.
     pub code: String,

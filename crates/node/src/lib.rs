@@ -13,7 +13,7 @@
 //! | `directory` | Creates a replica directory, and reads its keys and committee files |
 //! | `config` | Reads the settings |
 //! | `demo` | Coordinates the liars and the reset of a demo cluster |
-//! | `http` | Serves metrics, health checks and the application's routes |
+//! | `http` | Serves metrics, health checks and the application's routes (feature `http`) |
 //! | `ordering` | Runs the consensus core, its peer connections and its write-ahead log |
 //! | `serving` | Accepts clients' requests and sends replies |
 //! | `execution` | Drives the ledger, which executes and stores blocks |
@@ -21,10 +21,16 @@
 //!
 //! The `sync` module re-exports synchronisation primitives, so that tests can replace them.
 
+#![cfg_attr(
+    not(feature = "http"),
+    allow(dead_code, unused_imports, reason = "only the HTTP server uses some items of the other modules")
+)]
+
 mod config;
 mod demo;
 mod directory;
 mod execution;
+#[cfg(feature = "http")]
 mod http;
 mod operator;
 mod ordering;
@@ -45,6 +51,7 @@ pub use config::{OPTIONAL_SECTIONS, config_section, public_url};
 #[doc(hidden)]
 pub use directory::new_directory;
 #[doc(hidden)]
+#[cfg(feature = "http")]
 pub use http::{
     MinimalHeaders, PagePolicy, PublicSite, TlsListener, TrailingSlash, mountable_router, web_url,
 };
@@ -63,7 +70,7 @@ pub use recovery::{
     Diagnosis, RebuildError, backup, check_program, check_start, diagnose, rebuild_state, renewal, succession,
 };
 #[doc(hidden)]
-pub use serving::{BlockFeed, FeedBlock, FeedFailure, approve_rules, joining};
+pub use serving::{BlockFeed, DemoHandle, FeedBlock, FeedFailure, approve_rules, joining};
 #[doc(hidden)]
 pub use upgrade::shapes;
 
@@ -73,13 +80,14 @@ pub use config::{
 };
 pub use demo::{DEMO_RESET_FILE, DemoReset, LiarRefusal, demo_directory, liar_refusal, lock_liar_changes};
 pub use directory::{NodeDir, NodeKeys, load_committee};
+#[cfg(feature = "http")]
 pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 pub use operator::Operator;
 #[cfg(feature = "demo")]
 pub use outvote_adversary::Behaviour;
 pub use outvote_membership::{ChangeRejection, Learner, MembershipChangeRequest, Proposal, learner_code};
+pub use process::NodeError;
 pub use process::status::{self, Status};
-pub use process::{NodeError, Report};
 pub use recovery::{SeedError, StoppedReplica, before_seeding, seed_directories};
 pub use serving::{Attestation, BlobConfig, PushConfig, Subject};
 pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};

@@ -6,9 +6,7 @@ pub(crate) mod ports;
 
 use outvote_client::{Client, ClientError, CommitteeFile, MemberEntry};
 use outvote_ledger::{Application, InitialState};
-use outvote_node::{
-    AppRoutes, Learner, Node, NodeDir, NodeError, NodeHandle, NodeKeys, Report, RunningNode, Settings,
-};
+use outvote_node::{Learner, Node, NodeDir, NodeError, NodeHandle, NodeKeys, RunningNode, Settings, Status};
 use outvote_session::epoch_changes::with_lineage;
 use outvote_types::{Member, Mode, Parameters, PublicKey, Quorum, ReplicaId, salt_with_rules_version};
 use ports::Ports;
@@ -47,8 +45,8 @@ pub enum ClusterError {
 
 /// Creates a replica's application. Called each time a replica starts.
 type MakeApplication = Box<dyn Fn() -> Box<dyn Application> + Send + Sync>;
-/// Creates a replica's HTTP routes. Called each time a replica starts.
-type MakeRoutes = Arc<dyn Fn(&NodeHandle) -> AppRoutes + Send + Sync>;
+/// Adds the HTTP routes to a replica. Called each time a replica starts.
+type AddRoutes = Box<dyn Fn(Node) -> Node + Send + Sync>;
 
 /// A callback that adjusts a replica's configuration. The mutex makes `Cluster` `Sync`.
 type Configure = Mutex<Box<dyn Fn(&mut Settings) + Send>>;
@@ -64,7 +62,7 @@ pub struct Cluster {
     committee: CommitteeFile,
     replicas: Vec<LocalReplica>,
     make: MakeApplication,
-    routes: MakeRoutes,
+    routes: AddRoutes,
     configure: Configure,
     directory: TempDir,
     network: network::Conditions,
@@ -95,7 +93,7 @@ pub struct ClusterBuilder {
     parameters: Parameters,
     absent: Vec<ReplicaId>,
     initial_rules: Option<u16>,
-    routes: MakeRoutes,
+    routes: AddRoutes,
     configure: Configure,
 }
 
@@ -156,8 +154,13 @@ impl ClusterBuilder {
 
     /// Makes every replica serve the application's own HTTP routes, as [`Node::routes`] does.
     #[must_use]
-    pub fn routes(mut self, make: impl Fn(&NodeHandle) -> AppRoutes + Send + Sync + 'static) -> Self {
-        self.routes = Arc::new(make);
+    #[cfg(feature = "http")]
+    pub fn routes(mut self, make: impl Fn(&NodeHandle) -> crate::AppRoutes + Send + Sync + 'static) -> Self {
+        let make = Arc::new(make);
+        self.routes = Box::new(move |node| {
+            let make = Arc::clone(&make);
+            node.routes(move |handle| make(handle))
+        });
         self
     }
 
@@ -244,7 +247,7 @@ impl Cluster {
     pub fn of(count: usize) -> ClusterBuilder {
         let configure: Configure = Mutex::new(Box::new(|_| ()));
         let (mode, parameters) = (Mode::default(), Parameters::default());
-        let routes = Arc::new(|_: &NodeHandle| AppRoutes::default());
+        let routes = Box::new(|node: Node| node);
         ClusterBuilder { mode, count, parameters, absent: Vec::new(), initial_rules: None, routes, configure }
     }
 
@@ -254,13 +257,11 @@ impl Cluster {
             application.set_write_check(outvote_ledger::schema::WriteCheck::Reject);
         }
         let replica = &mut self.replicas[index];
-        let routes = Arc::clone(&self.routes);
         let mut settings = Settings::load_with(&replica.home.config(), [])?;
         self.configure.lock().unwrap_or_else(PoisonError::into_inner)(&mut settings);
         settings.network.listen = replica.ports.links;
         settings.network.http = replica.ports.http;
-        let mut node = Node::with_settings(replica.home.clone(), settings, application)
-            .routes(move |handle| routes(handle));
+        let mut node = (self.routes)(Node::with_settings(replica.home.clone(), settings, application));
         // If listening fails, the node tries to bind the ports itself and reports an error that
         // names the setting.
         if let Ok(listeners) = replica.ports.listen() {
@@ -378,12 +379,13 @@ impl Cluster {
 
     /// Returns one running replica's report on the cluster's status.
     #[must_use]
-    pub fn report(&self, id: ReplicaId) -> Option<Report> {
+    pub fn report(&self, id: ReplicaId) -> Option<Status> {
         Some(self.handle(id)?.report())
     }
 
     /// Returns the address of a replica's HTTP server.
     #[must_use]
+    #[cfg(feature = "http")]
     pub fn http(&self, id: ReplicaId) -> Option<SocketAddr> {
         self.replicas.get(id.index()).map(|replica| replica.ports.http)
     }

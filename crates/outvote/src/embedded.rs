@@ -144,7 +144,7 @@ impl Embedded {
             // There is no other replica from which the lost data could be recovered.
             Ok(true) => ClusterError::Committee(format!(
                 "{} has lost this replica's voting state, so it cannot commit any more blocks. The remaining files were left \
-                 unchanged. Continue from them or from the latest backup with the operator command `restore --successor`, put back \
+                 unchanged. Continue from them or from the latest backup in a successor cluster (docs/recovery.md), put back \
                  your latest copy of the whole data/ directory, or use `Node::open` to read the remaining data",
                 home.root().display()
             )),

@@ -111,6 +111,8 @@ impl<M: StateMachine> Feed<M> {
     /// # Errors
     /// See [`FeedError`]. Only [`FeedError::Decode`] moves the cursor.
     pub async fn next(&mut self) -> Result<Event<M::Command, M::Output>, FeedError> {
+        // A backlog is always ready, so a loop over it would keep the other tasks from running.
+        tokio::task::yield_now().await;
         loop {
             if let Some(obstacle) = &self.obstacle {
                 return Err(obstacle.clone());

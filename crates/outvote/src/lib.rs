@@ -143,10 +143,12 @@ pub use {
     keys::{KeyFile, KeyPair, KeyRole, PublicKey},
     proofs::Receipt,
     protocol::Digest,
-    replica::{
-        AppRoutes, Embedded, Node, NodeDir, NodeError, NodeHandle, Route, RunningNode, load_committee,
-    },
+    replica::{Embedded, Node, NodeDir, NodeError, NodeHandle, RunningNode, load_committee},
     snapshot::Snapshot,
     table::Table,
     testing::Cluster,
 };
+
+#[cfg(feature = "http")]
+#[doc(inline)]
+pub use replica::{AppRoutes, Route};

@@ -13,9 +13,11 @@
 pub use crate::embedded::Embedded;
 pub use crate::feed::{Feed, FeedError};
 pub use outvote_ledger::InitialState;
+#[cfg(feature = "http")]
+pub use outvote_node::{ApiError, AppRoutes, Route, schema};
 pub use outvote_node::{
-    ApiError, AppRoutes, BackupConfig, BatchConfig, BlobConfig, DiskConfig, ExecutedBlock, ExecutedBlocks,
-    ExecutedResult, ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig, LogFormat,
-    Network, Node, NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig, RecoveryConfig,
-    Report, Route, RunningNode, Settings, Status, Timeouts, load_committee, schema, status,
+    BackupConfig, BatchConfig, BlobConfig, DiskConfig, ExecutedBlock, ExecutedBlocks, ExecutedResult,
+    ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig, LogFormat, Network, Node,
+    NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig, RecoveryConfig, RunningNode,
+    Settings, Status, Timeouts, load_committee, status,
 };

@@ -4,7 +4,6 @@
 use crate::connections::{Source, direct_address, key_of, remote_of};
 use crate::dialling::{self, Target};
 use crate::handshakes::{HANDSHAKE_TIMEOUT, Handshakes, Sender, Verdict};
-use crate::memory::MemoryWatch;
 use crate::peers::{Peers, is_dialable};
 use crate::recovery::Watchdog;
 use crate::senders::SenderWatch;
@@ -28,7 +27,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 /// The pause before a new endpoint. The old one's port is free only when its streams are dropped.
 const REBIND_PAUSE: Duration = Duration::from_millis(200);
 
-const NO_ROUTE: &str = "neither a relay nor a direct address is known for it (choose relays with --relays, or set \
+const NO_ROUTE: &str = "neither a relay nor a direct address is known for it (choose relays with `relays`, or set \
      `mdns = true` under [overlay] in config/config.toml if all replicas share one network)";
 
 /// Runs one endpoint after another until the owner closes it.
@@ -65,8 +64,7 @@ async fn serve(
     requests: &mut mpsc::Receiver<DialRequest>,
 ) -> Result<Option<&'static str>, String> {
     let mut watchdog = Watchdog::new();
-    let mut memory = MemoryWatch::new(shared.settings.memory_growth_max);
-    let mut senders = SenderWatch::start();
+    let mut senders = SenderWatch::new(Instant::now());
     let relays: RelayMap = shared.relays().give_to_new_endpoint().into_iter().collect();
     let endpoint = binding::bind(shared, relays.clone()).await?;
     let upkeep = tokio::spawn(upkeep::run(Arc::clone(shared), endpoint.clone(), relays.clone()));
@@ -81,9 +79,9 @@ async fn serve(
             Some(request) = requests.recv() => driver.dial(request),
             Some(Ok(attempt)) = driver.attempts.join_next() => {
                 if let Attempt::Dialled(_, Ok(connection)) | Attempt::Accepted(_, Some(connection)) = &attempt
-                    && !driver.relays.is_empty()
+                    && matches!(remote_of(connection), Some(TransportAddr::Relay(_)))
                 {
-                    senders.check(matches!(remote_of(connection), Some(TransportAddr::Relay(_))));
+                    senders.on_relayed_connection();
                 }
                 driver.finish(attempt, &mut watchdog);
             }
@@ -94,16 +92,13 @@ async fn serve(
             _ = seconds.tick() => {
                 handshakes = Handshakes::default();
                 let now = Instant::now();
-                if senders.flooding_relays(now).iter().any(|url| shared.relays().ban(url, now)) {
+                if senders.flooding_relays(&endpoint, now).iter().any(|url| shared.relays().ban(url, now)) {
                     break Some("a member's relay has invented senders");
                 }
-                if senders.is_full() {
+                if senders.is_full(now) {
                     break Some("its relays have named too many senders");
                 }
                 shared.relays().lift_expired_bans(now);
-                if !driver.relays.is_empty() && memory.has_grown() {
-                    break Some("this process's memory use has grown, which a lying relay can cause");
-                }
                 let is_stuck = watchdog.is_dial_stuck(driver.oldest_dial());
                 driver.stuck_since = is_stuck.then(|| driver.stuck_since.unwrap_or(now));
                 shared.relays().set_dial_stuck(is_stuck);

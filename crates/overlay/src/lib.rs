@@ -24,7 +24,6 @@ mod forwarding;
 mod handshakes;
 mod introductions;
 mod mdns;
-mod memory;
 mod peers;
 mod record;
 mod records;

@@ -43,7 +43,7 @@ const FAILOVERS_MAX: usize = 3;
 /// How long a member's relay is not used after it has invented senders.
 const BAN: Duration = Duration::from_secs(24 * 3600);
 const BANNED: &str = "it is ignored for up to a day, because it invented senders or was announced after another \
-     relay did. If you trust it, add it with --relays";
+     relay did. If you trust it, add it to your relays";
 
 /// Validates a relay, and returns it in its shortest form.
 ///

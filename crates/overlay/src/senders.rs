@@ -1,199 +1,188 @@
 //! Counts the senders that each relay names.
 //!
 //! iroh remembers every such sender until its endpoint is dropped, and a lying relay can invent one
-//! per packet. iroh has no interface to that table, but it emits a trace event for each new entry.
-//! All of its tasks run on one thread, so a subscriber for that thread can count those events.
+//! per packet. iroh has no interface to that table, but the endpoint's `Debug` output lists it.
+//! Reading that changes nothing outside this endpoint, unlike a subscriber to iroh's trace events,
+//! which would switch off the whole program's fallback from `tracing` to `log`.
 //!
-//! A program can remove that event at compile time, and another version of iroh can change it.
-//! Every connection causes such an event, so the watch reports a connection that has caused none.
+//! Another version of iroh can change the output, so the watch reports a table that it cannot read.
 
-use crate::shared::lock;
 use iroh::RelayUrl;
 use std::collections::BTreeMap;
-use std::fmt::Debug;
-use std::io::Write as _;
-use std::sync::{Arc, Mutex, Once};
+use std::fmt::{self, Debug, Write as _};
+use std::sync::Once;
 use std::time::{Duration, Instant};
-use tracing::dispatcher::{self, DefaultGuard, Dispatch};
-use tracing::field::Field;
-use tracing::span::{Attributes, Id, Record};
-use tracing::subscriber::{Interest, NoSubscriber};
-use tracing::{Event, Level, Metadata, Subscriber};
 
 /// A relay may name one new sender per interval. A member's relay passes on half as many.
 const SENDER_INTERVAL: Duration = Duration::from_micros(62_500);
 /// A relay may be this many senders ahead of that rate, for example after a delay on its line.
 const SENDERS_AT_ONCE: u32 = 4096;
-/// The senders that one endpoint may remember, for all relays together.
-const SENDERS_MAX: u64 = 1 << 20;
+/// The senders that one endpoint may remember, for all relays together. Counting stops there.
+const SENDERS_MAX: u32 = 1 << 15;
+/// Counting holds up the endpoint, so a count waits this many times as long as the last one took.
+const PAUSE_FACTOR: u32 = 50;
+/// The longest pause between counts, which limits how far the table can overshoot.
+const PAUSE_MAX: Duration = Duration::from_secs(5);
 
-const NOT_COUNTED: &str = "this program cannot count the senders that a relay names, so a lying relay can use up \
-     its memory without being banned. Build it with iroh 1.4.1 (`cargo update iroh --precise 1.4.1`), and without \
-     the `max_level_*` and `release_max_level_*` features of `tracing`. Until then, use only relays that you \
-     trust, and set `ignore_member_relays = true` under [overlay]";
+/// The names in the `Debug` output before and after the table's entries.
+const TABLE_START: &str = "relay_addrs";
+const TABLE_END: &str = "lookup";
+/// An entry is printed as `(RelayUrl("URL"), PublicKey(KEY)): RelayMappedAddr(ADDRESS)`.
+const ENTRY_END: &str = "RelayMappedAddr";
 
-#[derive(Debug, Default)]
-struct Counts {
-    /// The number of new senders for each relay's URL, since they were last examined.
-    new: BTreeMap<String, u32>,
-    /// True once iroh has reported an entry in any of its tables of addresses.
-    has_entry: bool,
-    /// True once such an entry has named a relay.
-    has_relay: bool,
-}
+const NOT_COUNTED: &str = "this program cannot count the senders that a relay names, so it restarts its NAT \
+     traversal every ten minutes to free their memory, and bans no lying relay. Build it with iroh 1.4.1 \
+     (`cargo update iroh --precise 1.4.1`)";
+/// How long an endpoint lives if its table cannot be read.
+const UNCOUNTED_LIFETIME: Duration = Duration::from_secs(600);
 
-/// Watches the endpoint that runs on the current thread, until it is dropped.
+/// Watches one endpoint.
 #[derive(Debug)]
 pub(crate) struct SenderWatch {
-    counts: Arc<Mutex<Counts>>,
+    /// The number of senders for each relay's URL, at the last count.
+    counts: BTreeMap<String, u32>,
     /// The time until which each relay has used its rate.
     used_until: BTreeMap<String, Instant>,
-    total: u64,
-    _subscriber: DefaultGuard,
-    /// With a single subscriber, `tracing` lets an endpoint on another thread switch the event off.
-    _second: Dispatch,
+    next_count: Instant,
+    uncounted_since: Option<Instant>,
+    has_relayed_connection: bool,
 }
 
 impl SenderWatch {
-    pub(crate) fn start() -> Self {
-        let counts = Arc::<Mutex<Counts>>::default();
-        let second = Dispatch::new(NoSubscriber::default());
-        let counter =
-            Counter { counts: Arc::clone(&counts), inner: dispatcher::get_default(Dispatch::clone) };
-        let subscriber = dispatcher::set_default(&Dispatch::new(counter));
-        Self { counts, used_until: BTreeMap::new(), total: 0, _subscriber: subscriber, _second: second }
-    }
-
-    /// Reports, once per process, if a new connection has not been counted.
-    pub(crate) fn check(&self, is_relayed: bool) {
-        static REPORT: Once = Once::new();
-        if !self.has_counted(is_relayed) {
-            REPORT.call_once(|| {
-                if tracing::enabled!(Level::ERROR) {
-                    tracing::error!("{NOT_COUNTED}");
-                } else {
-                    // The program may have removed its whole log together with iroh's event.
-                    let _ = writeln!(std::io::stderr(), "error: {NOT_COUNTED}");
-                }
-            });
+    pub(crate) fn new(now: Instant) -> Self {
+        Self {
+            counts: BTreeMap::new(),
+            used_until: BTreeMap::new(),
+            next_count: now,
+            uncounted_since: None,
+            has_relayed_connection: false,
         }
     }
 
-    fn has_counted(&self, is_relayed: bool) -> bool {
-        let counts = lock(&self.counts);
-        if is_relayed { counts.has_relay } else { counts.has_entry }
+    /// Records a connection through a relay, after which the table cannot be empty.
+    pub(crate) const fn on_relayed_connection(&mut self) {
+        self.has_relayed_connection = true;
     }
 
-    /// Returns the relays that have named more new senders than a member's relay passes on.
-    pub(crate) fn flooding_relays(&mut self, now: Instant) -> Vec<RelayUrl> {
+    /// Counts the endpoint's senders if that is due. Returns the relays that have named more new
+    /// senders than a member's relay passes on.
+    pub(crate) fn flooding_relays(&mut self, endpoint: &dyn Debug, now: Instant) -> Vec<RelayUrl> {
+        if now < self.next_count {
+            return Vec::new();
+        }
+        let started = Instant::now();
+        let counts = count(endpoint).filter(|counts| !(counts.is_empty() && self.has_relayed_connection));
+        self.next_count = now + PAUSE_MAX.min(started.elapsed() * PAUSE_FACTOR);
+        let Some(counts) = counts else {
+            static REPORT: Once = Once::new();
+            REPORT.call_once(|| tracing::error!("{NOT_COUNTED}"));
+            self.uncounted_since.get_or_insert(now);
+            return Vec::new();
+        };
         self.used_until.retain(|_, until| *until > now);
-        for (url, count) in std::mem::take(&mut lock(&self.counts).new) {
-            self.total += u64::from(count);
-            *self.used_until.entry(url).or_insert(now) += SENDER_INTERVAL * count;
+        for (url, count) in &counts {
+            let new = count.saturating_sub(self.counts.get(url).copied().unwrap_or(0));
+            *self.used_until.entry(url.clone()).or_insert(now) += SENDER_INTERVAL * new;
         }
+        self.counts = counts;
         let latest = now + SENDER_INTERVAL * SENDERS_AT_ONCE;
         let flooding = self.used_until.iter().filter(|(_, until)| **until > latest);
         flooding.filter_map(|(url, _)| url.parse().ok()).collect()
     }
 
     /// Returns true if the endpoint must be replaced to free its table of senders.
-    pub(crate) const fn is_full(&self) -> bool {
-        self.total > SENDERS_MAX
+    pub(crate) fn is_full(&self, now: Instant) -> bool {
+        self.counts.values().sum::<u32>() >= SENDERS_MAX
+            || self.uncounted_since.is_some_and(|since| now - since >= UNCOUNTED_LIFETIME)
     }
 }
 
-/// Counts iroh's events about new senders, and passes everything on to the program's subscriber.
-struct Counter {
-    counts: Arc<Mutex<Counts>>,
-    inner: Dispatch,
+/// Returns the number of senders for each relay's URL, or `None` if the output has another form.
+fn count(endpoint: &dyn Debug) -> Option<BTreeMap<String, u32>> {
+    let mut reader = TableReader::default();
+    // The reader ends the output with an error as soon as it has enough.
+    let _ = write!(reader, "{endpoint:?}");
+    reader.is_complete.then_some(reader.counts)
 }
 
-fn is_new_entry(metadata: &Metadata<'_>) -> bool {
-    metadata.target() == "iroh::socket::mapped_addrs" && metadata.fields().field("key").is_some()
+/// Reads the table while it is printed. Derived `Debug` writes each name with one call.
+#[derive(Default)]
+struct TableReader {
+    /// The output since the previous entry, or `None` before the table.
+    entry: Option<String>,
+    counts: BTreeMap<String, u32>,
+    total: u32,
+    is_complete: bool,
 }
 
-impl Counter {
-    /// Counts an entry whose key is printed as `(RelayUrl("URL"), PublicKey(KEY))`.
-    fn count(&self, key: &dyn Debug) {
-        let (key, mut counts) = (format!("{key:?}"), lock(&self.counts));
-        counts.has_entry = true;
-        if let Some((url, _)) = key.strip_prefix("(RelayUrl(\"").and_then(|rest| rest.rsplit_once("\")")) {
-            counts.has_relay = counts.has_relay || url.parse::<RelayUrl>().is_ok();
-            *counts.new.entry(url.into()).or_default() += 1;
+impl fmt::Write for TableReader {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        let Some(entry) = &mut self.entry else {
+            self.entry = (text == TABLE_START).then(String::new);
+            return Ok(());
+        };
+        if text == ENTRY_END {
+            let quoted = entry.split_once("(RelayUrl(\"").and_then(|(_, rest)| rest.rsplit_once("\")"));
+            *self.counts.entry(quoted.ok_or(fmt::Error)?.0.into()).or_default() += 1;
+            self.total += 1;
+            entry.clear();
+        } else {
+            entry.push_str(text);
         }
-    }
-}
-
-impl Subscriber for Counter {
-    fn register_callsite(&self, metadata: &'static Metadata<'static>) -> Interest {
-        if is_new_entry(metadata) { Interest::always() } else { self.inner.register_callsite(metadata) }
-    }
-
-    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        is_new_entry(metadata) || self.inner.enabled(metadata)
-    }
-
-    fn event(&self, event: &Event<'_>) {
-        if is_new_entry(event.metadata()) {
-            event.record(&mut |field: &Field, value: &dyn Debug| {
-                if field.name() == "key" {
-                    self.count(value);
-                }
-            });
-            if !self.inner.enabled(event.metadata()) {
-                return;
-            }
-        }
-        self.inner.event(event);
-    }
-
-    fn new_span(&self, span: &Attributes<'_>) -> Id {
-        self.inner.new_span(span)
-    }
-
-    fn record(&self, span: &Id, values: &Record<'_>) {
-        self.inner.record(span, values);
-    }
-
-    fn record_follows_from(&self, span: &Id, follows: &Id) {
-        self.inner.record_follows_from(span, follows);
-    }
-
-    fn enter(&self, span: &Id) {
-        self.inner.enter(span);
-    }
-
-    fn exit(&self, span: &Id) {
-        self.inner.exit(span);
-    }
-
-    fn clone_span(&self, span: &Id) -> Id {
-        self.inner.clone_span(span)
-    }
-
-    fn try_close(&self, span: Id) -> bool {
-        self.inner.try_close(span)
+        self.is_complete = text == TABLE_END || self.total >= SENDERS_MAX;
+        if self.is_complete { Err(fmt::Error) } else { Ok(()) }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::SenderWatch;
-    use iroh::{RelayUrl, SecretKey};
-    use tracing::trace;
+    use super::{PAUSE_MAX, SENDERS_AT_ONCE, SENDERS_MAX, SenderWatch, UNCOUNTED_LIFETIME};
+    use iroh::RelayUrl;
+    use std::collections::BTreeMap;
+    use std::fmt;
+    use std::time::Instant;
+
+    #[derive(Debug)]
+    struct RelayMappedAddr;
+
+    /// Prints this many senders of each relay as iroh does. The test `invented_senders` uses iroh.
+    struct Table(Vec<(RelayUrl, u32)>);
+
+    impl fmt::Debug for Table {
+        fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            let keys = self.0.iter().flat_map(|(url, count)| (0..*count).map(move |sender| (url, sender)));
+            let entries: BTreeMap<_, _> = keys.map(|key| (key, RelayMappedAddr)).collect();
+            f.debug_struct("Socket").field("relay_addrs", &entries).field("lookup", &entries).finish()
+        }
+    }
 
     #[test]
-    fn a_missing_moved_or_reworded_event_is_noticed() {
-        let watch = SenderWatch::start();
-        let counted = || [false, true].map(|is_relayed| watch.has_counted(is_relayed));
-        let key = ("https://example.org".parse::<RelayUrl>().unwrap(), SecretKey::generate().public());
-        assert_eq!(counted(), [false, false]);
-        trace!(target: "iroh::moved", ?key);
-        trace!(target: "iroh::socket::mapped_addrs", renamed = ?key);
-        assert_eq!(counted(), [false, false]);
-        trace!(target: "iroh::socket::mapped_addrs", key = %key.0);
-        assert_eq!(counted(), [true, false]);
-        trace!(target: "iroh::socket::mapped_addrs", ?key);
-        assert_eq!(counted(), [true, true]);
+    fn only_the_flooding_relay_is_named_and_a_full_table_ends_the_endpoint() {
+        let [honest, liar] =
+            ["https://a.example/lookup", "https://b.example"].map(|url| url.parse().unwrap());
+        let table = |lies| Table(vec![(RelayUrl::clone(&honest), 100), (RelayUrl::clone(&liar), lies)]);
+        let now = Instant::now();
+        let mut watch = SenderWatch::new(now);
+        assert_eq!(watch.flooding_relays(&table(SENDERS_AT_ONCE), now), []);
+        assert_eq!(
+            watch.flooding_relays(&table(2 * SENDERS_AT_ONCE), now + PAUSE_MAX),
+            [RelayUrl::clone(&liar)]
+        );
+        assert!(!watch.is_full(now + UNCOUNTED_LIFETIME));
+        watch.flooding_relays(&table(SENDERS_MAX), now + 2 * PAUSE_MAX);
+        assert!(watch.is_full(now + 2 * PAUSE_MAX));
+    }
+
+    #[test]
+    fn an_endpoint_whose_table_cannot_be_read_lives_for_a_limited_time() {
+        let now = Instant::now();
+        for (endpoint, has_connection) in
+            [(&"another form" as &dyn fmt::Debug, false), (&Table(vec![]), true)]
+        {
+            let mut watch = SenderWatch::new(now);
+            watch.has_relayed_connection = has_connection;
+            watch.flooding_relays(endpoint, now);
+            assert!(!watch.is_full(now) && watch.is_full(now + UNCOUNTED_LIFETIME));
+        }
     }
 }

@@ -12,8 +12,6 @@ use std::path::{Path, PathBuf};
 
 /// The largest file of root certificates that is read.
 const ROOTS_BYTES_MAX: u64 = 4 << 20;
-/// Ordinary growth also causes a restart, so this is large enough to make that rare.
-const MEMORY_GROWTH_MAX: u64 = 256 << 20;
 
 /// Where an endpoint listens and whom it may contact. Everything is off until it is turned on.
 #[derive(Clone, Debug)]
@@ -27,7 +25,6 @@ pub struct Settings {
     pub(crate) records_file: Option<PathBuf>,
     pub(crate) own_relay: String,
     pub(crate) uses_offered_relays: bool,
-    pub(crate) memory_growth_max: u64,
 }
 
 impl Settings {
@@ -46,7 +43,6 @@ impl Settings {
             records_file: None,
             own_relay: String::new(),
             uses_offered_relays: false,
-            memory_growth_max: MEMORY_GROWTH_MAX,
         }
     }
 
@@ -89,14 +85,6 @@ impl Settings {
     #[must_use]
     pub const fn port_mapping(mut self, is_on: bool) -> Self {
         self.port_mapping = is_on;
-        self
-    }
-
-    /// Sets by how many bytes the process's memory may grow before an endpoint with relays restarts
-    /// to free its own. The default is 256 MiB. This has an effect only on Linux.
-    #[must_use]
-    pub const fn memory_growth_max(mut self, bytes: u64) -> Self {
-        self.memory_growth_max = bytes;
         self
     }
 

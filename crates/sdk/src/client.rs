@@ -1,8 +1,8 @@
 //! Connect to a cluster, execute commands, run queries and subscribe to events.
 //!
 //! Connect a [`Client`] with [`Client::builder`], and then call [`typed`](ClientExt::typed) to get
-//! a [`TypedClient`] for your state machine. `Client` itself works with bytes. Use an [`Outbox`]
-//! for requests that must survive a crash of the client.
+//! a [`TypedClient`] for your state machine. `Client` itself works with bytes, and with the types
+//! in [`untyped`]. Use an [`Outbox`] for requests that must survive a crash of the client.
 //!
 //! # Copy results into your own database
 //!
@@ -42,8 +42,16 @@ pub use crate::typed_client::{
     TypedClient, TypedExecution, TypedWatch,
 };
 pub use outvote_client::{
-    BlockStream, Client, ClientBuilder, ClientConfig, ClientError, Committed, CommittedBlock,
-    ConnectionState, ExecuteError, Executed, Execution, OperationResult, Outbox, OutboxError, OutboxEvent,
-    Outcome, PendingExecution, QueryResponse, Rejected, Relay, RelayError, RequestId, StoredRequest,
-    Submission, SubmitError, SubmitResult, VersionMismatch, Watch, WatchError,
+    Client, ClientBuilder, ClientConfig, ClientError, ConnectionState, Outbox, OutboxError, OutboxEvent,
+    RequestId, StoredRequest, VersionMismatch, WatchError,
 };
+
+/// The types of the [`Client`]'s own methods, which work with bytes. A program that uses a
+/// [`TypedClient`] rarely needs them.
+pub mod untyped {
+    pub use outvote_client::{
+        BlockStream, Committed, CommittedBlock, ExecuteError, Executed, Execution, OperationResult, Outcome,
+        PendingExecution, QueryResponse, Rejected, Relay, RelayError, Submission, SubmitError, SubmitResult,
+        Watch,
+    };
+}

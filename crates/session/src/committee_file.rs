@@ -31,7 +31,7 @@ const TOP_KEYS: &[&str] = &[
 const MEMBER_KEYS: &[&str] = &["name", "consensus_key", "link_key", "address", "http"];
 /// The end of every error that results from editing the members or the settings.
 pub(crate) const HOW_TO_CHANGE: &str = "Editing the file cannot change a cluster. To change its mode or its members, \
-     run `outvote committee set-mode`, `add`, `remove` or `replace` while it is running. Other settings need a move \
+     propose a membership change while it is running. Other settings need a move \
      to a new cluster (docs/members.md)";
 /// Maximum length of a replica's display name in bytes.
 const MAX_NAME_BYTES: usize = 64;
@@ -41,8 +41,8 @@ const MAX_NAME_BYTES: usize = 64;
 pub enum CommitteeFileError {
     /// The file is not valid TOML.
     #[error(
-        "committee file, line {line}: {message}. The file must be valid TOML, as written by `outvote \
-         committee create`"
+        "committee file, line {line}: {message}. The file must be valid TOML, as written when the \
+         cluster was founded"
     )]
     Syntax {
         /// The line number of the error.

@@ -32,7 +32,7 @@ pub fn lineage_in(text: &str) -> Result<CommitteeChain, CommitteeFileError> {
 /// later committee claims proves nothing by itself.
 pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<CommitteeChain, CommitteeFileError> {
     let invalid = |reason: &dyn std::fmt::Display| {
-        let advice = "Get the file again with the operator command `committee fetch`";
+        let advice = "Get the file again from one of the members";
         top.bad(
             KEY,
             &format!(
@@ -48,7 +48,7 @@ pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Committee
             None => return Err(top.bad(
                 "epoch",
                 "must be 0, because the file has no proofs of membership changes (`borders`). Get the file \
-             again with the operator command `committee fetch`",
+             again from one of the members",
             )),
         };
     check_committee(&first).map_err(|error| invalid(&error))?;

@@ -56,7 +56,7 @@ pub enum StorageError {
     /// The file belongs to another replica or another cluster.
     #[error(
         "{file} belongs to another replica or another cluster: check that the data directories were not \
-         swapped. If you restored keys from a backup into a directory from a new `outvote init`, move \
+         swapped. If you restored keys from a backup into a newly created replica directory, move \
          that directory's data/ away"
     )]
     Foreign {

@@ -203,6 +203,7 @@ impl Listener {
         let peer = shown
             .and_then(|key| self.shared.member(&key))
             .ok_or("the peer did not present a member's link key")?;
+        self.shared.connector.on_present(&self.shared.link_key(peer));
         stream.get_mut().0.trust(LINK_READ_BYTES);
         // Only the replica with the lower index dials, which avoids duplicate connections.
         let answered = hello::answer(&mut stream, &self.shared.cluster, peer < self.shared.me).await;

@@ -8,6 +8,7 @@ use crate::error::TransportError;
 use crate::frame::{FrameBuffer, HEADER_BYTES, write_frames, write_paced};
 use crate::key::key_of;
 use crate::limits::{Limits, WRITE_BATCH_BYTES};
+use crate::overlay::key_in_address;
 use crate::tls::ClientSide;
 use crate::unfinished_frames::{AllUnfinished, Unfinished};
 use outvote_types::PublicKey;
@@ -187,6 +188,23 @@ impl Connector {
         expected: PublicKey,
         limits: &Limits,
     ) -> Result<(FrameReader, FrameWriter), TransportError> {
+        self.try_turn(address, Some(expected))?;
+        let side = ClientSide::new(expected, None)?;
+        Ok(halves(self.dial(address, Some(expected), &side, limits).await?, limits))
+    }
+
+    /// Like `connect`, for a loop that keeps a connection open. If the replica has long been
+    /// unreachable, this waits until it may be dialled again, instead of failing.
+    ///
+    /// # Errors
+    /// See [`Connector::connect`].
+    pub async fn reconnect(
+        &self,
+        address: &str,
+        expected: PublicKey,
+        limits: &Limits,
+    ) -> Result<(FrameReader, FrameWriter), TransportError> {
+        self.turn(expected).await;
         let side = ClientSide::new(expected, None)?;
         Ok(halves(self.dial(address, Some(expected), &side, limits).await?, limits))
     }
@@ -206,6 +224,7 @@ impl Connector {
         listed: Option<PublicKey>,
         limits: &Limits,
     ) -> Result<(FrameReader, FrameWriter, PublicKey), TransportError> {
+        self.try_turn(address, listed.or_else(|| key_in_address(address)))?;
         let side = ClientSide::expecting(None, None)?;
         let stream = self.dial(address, listed, &side, limits).await?;
         let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
@@ -229,7 +248,13 @@ impl Connector {
             let carrier = self.open_for_client((listed, current), link_key, limits).await?;
             secure(carrier, current, side, None, limits).await
         };
-        in_time(current, limits, dialling).await
+        let dialled = in_time(current, limits, dialling).await;
+        if let (Ok(_) | Err(TransportError::OtherVersion { .. }), Some(key)) =
+            (&dialled, link_key.or_else(|| key_in_address(listed)))
+        {
+            self.on_present(&key);
+        }
+        dialled
     }
 }
 

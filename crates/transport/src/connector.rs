@@ -2,7 +2,7 @@
 //! application's own transport.
 
 use crate::carrier::Carrier;
-use crate::custom::{Adapter, Transport};
+use crate::custom::{Absences, Adapter, Transport};
 use crate::dial::{open_host, open_key};
 use crate::error::TransportError;
 use crate::limits::Limits;
@@ -16,6 +16,9 @@ use std::{fmt, io};
 /// Why a host address cannot be dialled through an application's transport.
 const NO_KEY: &str = "a transport connects by key, and no link key is known for this address (use the \
      address that `outvote::transport::key_address` returns)";
+
+/// Why a peer is not dialled.
+const STILL_ABSENT: &str = "it has been unreachable for a while, and is dialled only a few times a minute";
 
 #[derive(Clone, Default)]
 enum Network {
@@ -113,6 +116,47 @@ impl Connector {
             Network::Tcp => None,
             Network::Overlay(overlay) => Some(&**overlay),
             Network::Custom(adapter) => Some(&**adapter),
+        }
+    }
+
+    /// Only dials through an application's transport are slowed. A TCP dial costs one packet, and
+    /// NAT traversal needs its failed dials to notice a broken relay.
+    fn absences(&self) -> Option<&Absences> {
+        match &self.network {
+            Network::Custom(adapter) => Some(&adapter.absences),
+            Network::Tcp | Network::Overlay(_) => None,
+        }
+    }
+
+    /// Waits until the replica with this link key may be dialled again.
+    pub(crate) async fn turn(&self, link_key: PublicKey) {
+        if let Some(absences) = self.absences() {
+            absences.turn(link_key).await;
+        }
+    }
+
+    /// Like `turn`, but fails instead of waiting.
+    pub(crate) fn try_turn(&self, address: &str, link_key: Option<PublicKey>) -> Result<(), TransportError> {
+        match self.absences().zip(link_key).map(|(absences, key)| absences.try_turn(key)) {
+            Some(Err(_)) => Err(TransportError::Unreachable {
+                address: address.into(),
+                source: io::Error::other(STILL_ABSENT),
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    /// Records that the replica with this link key has completed a handshake.
+    pub(crate) fn on_present(&self, link_key: &PublicKey) {
+        if let Some(absences) = self.absences() {
+            absences.on_present(link_key);
+        }
+    }
+
+    /// Lets each replica that has long been unreachable be dialled once more without waiting.
+    pub fn retry_absent(&self) {
+        if let Some(absences) = self.absences() {
+            absences.grant_extra_turns();
         }
     }
 

@@ -31,8 +31,12 @@ impl Dialler {
         let limits = &self.shared.limits;
         let mut pause = limits.backoff_min;
         loop {
+            let dialling = async {
+                self.shared.connector.turn(self.shared.link_key(self.peer)).await;
+                tokio::time::timeout(limits.handshake_timeout, self.connect()).await
+            };
             let dialled = tokio::select! {
-                dialled = tokio::time::timeout(limits.handshake_timeout, self.connect()) => dialled,
+                dialled = dialling => dialled,
                 () = self.shared.stopped() => return,
             };
             match dialled.unwrap_or_else(|_| Err(self.too_slow())) {
@@ -91,6 +95,7 @@ impl DialRequester {
         loop {
             let request_callback = async {
                 if !self.shared.is_up(self.peer) {
+                    self.shared.connector.turn(self.shared.link_key(self.peer)).await;
                     let other = (&self.side, self.ours);
                     let callback_requested = call(&self.shared, self.peer, Class::CallbackRequest, other);
                     match tokio::time::timeout(limits.handshake_timeout, callback_requested).await {
@@ -128,6 +133,7 @@ async fn call(
         open_host(address, &shared.limits).await?
     };
     let mut stream = secure(carrier, address, side, Some(ours), &shared.limits).await?;
+    shared.connector.on_present(&link_key);
     // In TLS 1.3 the client finishes its handshake first, so a rejection of its key arrives only
     // here.
     let verdict = hello::greet(&mut stream, class, &shared.cluster)

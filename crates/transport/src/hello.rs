@@ -55,7 +55,7 @@ impl HelloRejection {
         match self {
             Self::OtherVersion => {
                 "it runs a release of Outvote with another wire version, so the two connect only once both \
-                 are upgraded (the operator command `status` names the machines that must act)"
+                 are upgraded (`Health` names the machines that must act)"
                     .into()
             }
             Self::OtherCluster(parts) if parts.contains(&"epoch") && parts.contains(&"genesis_salt") => {

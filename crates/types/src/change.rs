@@ -79,13 +79,13 @@ pub enum ChangeError {
     /// change.
     #[error(
         "the key {} belongs to a current or former member, or is listed twice: a joining replica needs \
-         new keys from `outvote init`",
+         new keys from a new replica directory",
         .0.to_hex()
     )]
     UsedKey(PublicKey),
     /// A joining replica's key is malformed or weak, so no honest key generator could have produced
     /// it.
-    #[error("the key {} is unusable: ask its owner for the one that `outvote init` printed", .0.to_hex())]
+    #[error("the key {} is unusable: ask its owner for the one in their public identity", .0.to_hex())]
     UnusableKey(PublicKey),
     /// The change does not have exactly a quorum of approvals.
     #[error("a change needs approvals from exactly {0} different members, in ascending order")]

@@ -37,7 +37,7 @@ pub enum QuorumError {
     /// Fewer than four replicas cannot outvote a single liar.
     #[error(
         "{0} replicas cannot outvote a liar: use at least 4, or, if you trust all of them, the \
-         crash-tolerant mode (`--mode federated`)"
+         crash-tolerant mode (`Mode::Federated`)"
     )]
     TooFew(usize),
     /// The committee has more replicas than the wire format supports.

@@ -1,7 +1,9 @@
 //! Serde support for keys, digests and blob IDs, so that applications can use them in their own
 //! types. They are hexadecimal strings in formats such as JSON, and plain bytes in binary formats.
+//! A mode is always its name.
 
 use crate::blob_id::BlobId;
+use crate::committee::Mode;
 use crate::digest::Digest;
 use crate::id::Sequence;
 use crate::signing::PublicKey;
@@ -60,5 +62,18 @@ impl<'de> Deserialize<'de> for BlobId {
             let (sequence, position, digest) = Deserialize::deserialize(deserializer)?;
             Ok(Self::new(Sequence(sequence), position, digest))
         }
+    }
+}
+
+impl Serialize for Mode {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}
+
+impl<'de> Deserialize<'de> for Mode {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Self::from_name(&String::deserialize(deserializer)?)
+            .ok_or_else(|| D::Error::custom("expected `byzantine` or `federated`"))
     }
 }

@@ -13,7 +13,7 @@ use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use outvote_chat_core::readers::shares_reading;
 pub(super) use outvote_gateway::listener_slots::{Caller, UNBUFFERED, address_of};
-use outvote_node::{ApiError, NodeHandle, Report, Route};
+use outvote_node::{ApiError, NodeHandle, Route, Status};
 use outvote_types::PublicKey;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -49,7 +49,7 @@ pub(crate) async fn events(
     caller: Caller,
     QueryString(query): QueryString<EventsQuery>,
 ) -> Result<Response, ApiError> {
-    let first = |report: &Report| status_event(report) + &evidence_events(report, &mut BTreeSet::new());
+    let first = |report: &Status| status_event(report) + &evidence_events(report, &mut BTreeSet::new());
     stream_of(
         &feed,
         caller,
@@ -69,7 +69,7 @@ pub(super) async fn stream_of(
     caller: Caller,
     query: Option<&str>,
     pace: StreamTimers,
-    first: impl FnOnce(&Report) -> String,
+    first: impl FnOnce(&Status) -> String,
     hint: impl Fn(&str) -> Value + Send + 'static,
 ) -> Result<Response, ApiError> {
     let listener = feed.listen(address_of(caller)).ok_or_else(|| {

@@ -15,7 +15,7 @@ use super::listener_slots::{ListenerSlot, ListenerSlots};
 use super::messages;
 use axum::body::Bytes;
 use outvote_chat_core::MAX_PAGE;
-use outvote_node::{ExecutedBlocks, NodeHandle, Report};
+use outvote_node::{ExecutedBlocks, NodeHandle, Status};
 use outvote_types::{PublicKey, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -194,20 +194,20 @@ impl Feed {
 }
 
 /// Formats a status report as an event, or returns an empty string if serialisation fails.
-pub(crate) fn status_event(report: &Report) -> String {
+pub(crate) fn status_event(report: &Status) -> String {
     serde_json::to_string(report).map(|json| event("status", &json)).unwrap_or_default()
 }
 
 /// Formats the report's evidence of lying replicas as events, skipping the items in `known` and
 /// adding the new ones to it.
-pub(crate) fn evidence_events(report: &Report, known: &mut BTreeSet<String>) -> String {
-    let fresh = report.evidence.iter().filter(|evidence| known.insert(evidence.id.clone()));
+pub(crate) fn evidence_events(report: &Status, known: &mut BTreeSet<String>) -> String {
+    let fresh = report.evidence.iter().filter(|evidence| known.insert(evidence.id.to_hex()));
     fresh.filter_map(|proof| Some(event("evidence", &serde_json::to_string(proof).ok()?))).collect()
 }
 
 /// Turns status reports into events. It must not hold a `NodeHandle`, because the reports end only
 /// when the last handle is dropped.
-async fn follow_reports(mut reports: watch::Receiver<Report>, notifier: mpsc::Sender<Notification>) {
+async fn follow_reports(mut reports: watch::Receiver<Status>, notifier: mpsc::Sender<Notification>) {
     let mut known = BTreeSet::new();
     while reports.changed().await.is_ok() {
         let report = reports.borrow_and_update().clone();

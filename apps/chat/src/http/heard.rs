@@ -37,7 +37,7 @@ pub(crate) async fn heard(
     State(handle): State<NodeHandle>,
     QueryString(NoParameters {}): QueryString<NoParameters>,
 ) -> Result<impl IntoResponse, ApiError> {
-    let lines = handle.heard().ok_or_else(|| {
+    let lines = handle.demo().heard().ok_or_else(|| {
         let hint = "this works only in a demo; start one with `outvote demo`";
         ApiError::new(
             StatusCode::FORBIDDEN,

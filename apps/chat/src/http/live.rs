@@ -28,7 +28,7 @@ use axum::response::Response;
 use futures_util::{FutureExt, StreamExt, stream};
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
 use outvote_node::schema::flag;
-use outvote_node::{ApiError, ExecutedBlocks, NodeHandle, Report, Route};
+use outvote_node::{ApiError, ExecutedBlocks, NodeHandle, Route, Status};
 use outvote_types::Sequence;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -83,7 +83,7 @@ pub(crate) async fn live(
     caller: Caller,
     QueryString(query): QueryString<LiveQuery>,
 ) -> Result<Response, ApiError> {
-    let first = |report: &Report| {
+    let first = |report: &Status| {
         live.joined.notify_one();
         live.statements.borrow().clone() + &evidence_events(report, &mut BTreeSet::new())
     };
@@ -197,7 +197,7 @@ async fn broadcast_statements(
     }
 }
 
-async fn broadcast_evidence(mut reports: watch::Receiver<Report>, audience: Audience) {
+async fn broadcast_evidence(mut reports: watch::Receiver<Status>, audience: Audience) {
     let mut known = BTreeSet::new();
     while reports.changed().await.is_ok() {
         let events = evidence_events(&reports.borrow_and_update(), &mut known);
@@ -325,7 +325,7 @@ impl Rooms {
         let ChatAnswer::Entries { entries, .. } = ChatAnswer::parse(&answered.answer).ok()? else {
             return None;
         };
-        let mut notifier = json!(self.handle.falsified(&answered).unwrap_or(answered).signed()?);
+        let mut notifier = json!(self.handle.demo().falsified(&answered).unwrap_or(answered).signed()?);
         (notifier["room"], notifier["after"], notifier["limit"]) =
             (room.into(), after.into(), ENTRIES_MAX.into());
         if local_reader.signs_queries {

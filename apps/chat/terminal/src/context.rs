@@ -5,7 +5,7 @@ use crate::output::CommandOutput;
 use crate::pending::{describe_outbox_outcome, describe_queue_outcome};
 use clap::Args;
 use indicatif::ProgressFinish;
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote::committee::Committee;
 use outvote::{KeyPair, NodeDir};
 use outvote_chat::view::People;

@@ -1,7 +1,7 @@
 //! Describes the outcomes of operations that earlier commands left pending.
 
 use crate::error::CommandError;
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens, PollTag};
 use outvote_crypto::shell::shell_word;

@@ -3,6 +3,7 @@
 use crate::cluster::{Cluster, Person, submission};
 use crate::served::{create, post, register};
 use outvote::membership::{Learner, MembershipChangeRequest};
+use outvote::replica::status::Standing;
 use outvote_chat::{Access, NEWEST_RULES};
 use outvote_types::ReplicaId;
 use serde_json::json;
@@ -33,7 +34,8 @@ async fn browsers_keep_writing_across_an_epoch_change_and_the_new_replica_serves
     // Write through the same replica until the epoch has changed, and then through the new replica.
     let (mut posted, mut since) = (0, 0);
     while since < 2 {
-        since += usize::from(handle(0).report().epoch == 1 && handle(4).report().standing == "member");
+        since +=
+            usize::from(handle(0).report().epoch == 1 && handle(4).report().standing == Standing::Member);
         let body = submission(&ada.sign(&cluster, &post("lobby", "hello")));
         let answer = loop {
             let answer = cluster.post([0, 0, 4][since], "/api/v1/submit", &body).await.json();

@@ -44,10 +44,10 @@ async fn commit(file: &CommitteeFile, owner: &KeyPair, operation: ChatOperation)
     let links = Client::builder(file.clone()).connect().await.unwrap();
     let client = links.open(session, Some(Nonce(1))).await.unwrap();
     let mut finished = client.submit(Operation { author, ..plain }).await.unwrap();
-    while finished.outcome == outvote::client::Outcome::Pending {
+    while finished.outcome == outvote::client::untyped::Outcome::Pending {
         finished = client.retry(finished.ticket).await.unwrap();
     }
-    assert!(matches!(finished.outcome, outvote::client::Outcome::Committed(_)), "{finished:?}");
+    assert!(matches!(finished.outcome, outvote::client::untyped::Outcome::Committed(_)), "{finished:?}");
 }
 
 fn talk(stage: &Stage) {
@@ -311,7 +311,7 @@ async fn loses_her_device(file: &CommitteeFile, owner: &KeyPair, events: &mut Bu
     let _struck = send(3, owner, ChatOperation::SetDevices { list }).await;
     let (late, _session, _links) = send(4, &next, post(OPEN, "too late")).await;
     let finished = late.finished().await.unwrap();
-    assert!(!matches!(finished.outcome, outvote::client::Outcome::Rejected(_)), "{finished:?}");
+    assert!(!matches!(finished.outcome, outvote::client::untyped::Outcome::Rejected(_)), "{finished:?}");
     let mut rest = String::new();
     while events.read_line(&mut rest).unwrap() > 0 {
         assert!(!rest.contains("too late") && rest.matches("event: alive").count() < 60, "{rest}");

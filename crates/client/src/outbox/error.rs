@@ -44,8 +44,8 @@ pub enum OutboxError {
     },
     /// The outbox is full, so the operation was not stored.
     #[error(
-        "the outbox is full ({limit} requests are waiting), so this request was not sent. Run `outvote \
-         doctor` to find out why the cluster is not accepting them"
+        "the outbox is full ({limit} requests are waiting), so this request was not sent. Call \
+         `Health::of` to find out why the cluster is not accepting them"
     )]
     Full {
         /// The maximum number of stored requests.

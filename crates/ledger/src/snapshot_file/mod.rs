@@ -62,7 +62,7 @@ struct Part {
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotError {
     /// The file is not a snapshot.
-    #[error("it is not a snapshot file: create one with `outvote snapshot save`")]
+    #[error("it is not a snapshot file: create one with `Snapshot::save`")]
     Foreign,
     /// The file was written by a newer version of the program.
     #[error(

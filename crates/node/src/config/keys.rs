@@ -152,7 +152,7 @@ pub(crate) fn explain(message: &str) -> String {
     let advice = match (nearest, misplaced(unknown)) {
         (Some((1, name)), _) | (Some((2..=TYPOS_MAX, name)), None) => format!("did you mean `{name}`?"),
         (_, Some(advice)) => advice,
-        _ => "remove it, or see the commented file that `outvote init` writes".into(),
+        _ => "remove it, or see the commented file in a new replica directory".into(),
     };
     format!("unknown key `{unknown}`: {advice}")
 }

@@ -390,7 +390,7 @@ impl ExecutionThread {
                         "this replica lacks the snapshot from which its cluster started, so it is \
                          waiting to copy the state from the other replicas' next checkpoint. If they \
                          have none yet, stop it, delete its data/state.redb (which is still empty), and \
-                         run `outvote snapshot restore FILE`"
+                         restore that snapshot into its directory"
                     );
                     self.status.set_repairing(true);
                 }

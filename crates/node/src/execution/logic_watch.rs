@@ -51,7 +51,7 @@ fn warning<T>(ledger: &Ledger<T>, position: &LogicPosition) -> Option<String> {
     let advice = if others.is_empty() {
         position.skips_after?;
         "All replicas have this program. If the switch does not follow, too few of them have executed the \
-         last blocks, and `status` says where to run the previous program once more"
+         last blocks, and `Health` says where to run the previous program once more"
             .into()
     } else {
         format!(

@@ -5,7 +5,7 @@ use super::PROGRESS_WINDOW;
 use super::connection_permits::Caller;
 use super::error::{self, ApiError};
 use super::openapi::Route;
-use crate::process::{DiskLevel, Report};
+use crate::process::{DiskLevel, Standing, Status};
 use crate::serving::NodeHandle;
 use axum::extract::{Request, State};
 use axum::http::Method;
@@ -44,7 +44,7 @@ impl Health {
 }
 
 /// Returns this replica's last committed sequence number and its number of pending requests.
-fn own(report: &Report) -> (u64, usize) {
+fn own(report: &Status) -> (u64, usize) {
     report.replicas.get(usize::from(report.me)).map_or((0, 0), |replica| (replica.committed, replica.pending))
 }
 
@@ -84,10 +84,12 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
         return Err(ApiError::unavailable(problem, "run the operator command `doctor` for the remedy"));
     }
     let report = health.handle.report();
-    if report.standing != "member" {
+    if report.standing != Standing::Member {
         let what = match report.standing {
-            "behind" => "this replica is fetching the blocks that it missed before a membership change",
-            "newcomer" => "this node is not a member yet",
+            Standing::Behind => {
+                "this replica is fetching the blocks that it missed before a membership change"
+            }
+            Standing::Newcomer => "this node is not a member yet",
             _ => "this node is no longer a member",
         };
         return Err(ApiError::unavailable(what, "use another replica"));
@@ -149,7 +151,7 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
 /// Returns a stable checkpoint that every replica should be able to reach. C8: `f + 1` replicas
 /// claim this checkpoint or a later one, so at least one of them is honest. Otherwise, a single
 /// liar could make all other replicas report that they are not ready.
-fn agreed_checkpoint(report: &Report) -> u64 {
+fn agreed_checkpoint(report: &Status) -> u64 {
     let mut claims: Vec<u64> = report.replicas.iter().map(|replica| replica.stable_checkpoint).collect();
     claims.sort_unstable();
     claims.iter().rev().nth(report.f).copied().unwrap_or(0)

@@ -1,7 +1,7 @@
 //! Serves `/metrics` in the Prometheus text format. Each replica uses its own registry instead of a
 //! global one.
 
-use crate::process::{DiskLevel, DiskStatus, ReplicaStatus, Report};
+use crate::process::{DiskLevel, DiskStatus, ReplicaStatus, Status};
 use crate::serving::NodeHandle;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
@@ -62,11 +62,11 @@ fn counter(value: u64) -> Counter {
     counter
 }
 
-fn register_cluster_metrics(registry: &mut Registry, report: &Report, quorum: Option<Quorum>) {
+fn register_cluster_metrics(registry: &mut Registry, report: &Status, quorum: Option<Quorum>) {
     let reachable = report.replicas.iter().filter(|replica| replica.reachable).count();
     let met: u64 = report.replicas.iter().map(|replica| replica.twins_met).sum();
     if let Some(quorum) = quorum {
-        let mode = Info::new([("mode", report.mode)]);
+        let mode = Info::new([("mode", report.mode.name())]);
         registry.register("committee", quorum.to_string(), mode);
         registry.register("votes_needed", "Votes needed for a quorum", gauge(quorum.quorum() as u64));
         registry.register(
@@ -163,7 +163,7 @@ fn of_this_replica(registry: &mut Registry, me: &ReplicaStatus) {
 }
 
 /// Registers metrics with a `replica` label, so that an alert can name the affected replica.
-fn of_each(registry: &mut Registry, report: &Report) {
+fn of_each(registry: &mut Registry, report: &Status) {
     let mut gauges = |name: &str, help: &str, value: &dyn Fn(&ReplicaStatus) -> u64| {
         let family = Family::<[(&'static str, u16); 1], Gauge>::default();
         for replica in &report.replicas {
@@ -188,7 +188,7 @@ fn of_each(registry: &mut Registry, report: &Report) {
 
 /// Registers, for each replica where this is known, whether it may vote and whether its clock is
 /// wrong.
-fn votes_and_clocks(registry: &mut Registry, report: &Report) {
+fn votes_and_clocks(registry: &mut Registry, report: &Status) {
     let mut gauges = |name: &str, help: &str, value: &dyn Fn(&ReplicaStatus) -> Option<f64>| {
         let family = Family::<[(&'static str, u16); 1], Gauge<f64, AtomicU64>>::default();
         for (replica, value) in report.replicas.iter().filter_map(|replica| Some((replica, value(replica)?)))

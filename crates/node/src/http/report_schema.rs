@@ -3,7 +3,7 @@
 use super::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text, whole};
 use serde_json::Value;
 
-/// Returns the schema of `Report`.
+/// Returns the schema of `Status`.
 pub(super) fn report() -> Value {
     object(&[
         ("cluster", hexadecimal()),

@@ -3,7 +3,7 @@
 
 use super::reachability::Reachability;
 use crate::process::{
-    AuditRecord, Clock, EvidenceStatus, Forgery, Identity, ReplicaStatus, ReplyPolicy, Report, SharedStatus,
+    AuditRecord, Clock, EvidenceStatus, Forgery, Identity, ReplicaStatus, ReplyPolicy, SharedStatus, Status,
 };
 use outvote_replica::{Note, Record, Replica, Status};
 use outvote_types::evidence::Charge;
@@ -118,7 +118,7 @@ impl CoreReport {
     /// Adds a proof to the report, unless it is already there or the report is full.
     pub(super) fn accuse(&self, evidence: &Evidence, charge: &Charge) {
         self.status.change(|report| {
-            let id = evidence.id().to_hex();
+            let id = evidence.id();
             let proof = hex::encode(encode(evidence));
             let characters =
                 report.evidence.iter().map(|known| known.proof.len()).sum::<usize>() + proof.len();
@@ -141,13 +141,13 @@ impl CoreReport {
 
 /// W3: records the timestamp that new messages receive, if it is ahead of the clocks. Returns true
 /// if the report changed.
-fn renew_date(report: &mut Report, me: ReplicaId, committed: WallTime) -> bool {
+fn renew_date(report: &mut Status, me: ReplicaId, committed: WallTime) -> bool {
     let dated_us = dated_ahead(report, me, committed);
     if dated_us.is_some() && report.dated_us.is_none() {
         tracing::warn!(
             "new messages get a timestamp in the future, because the replicas' clocks were once ahead. \
              The agreed time never goes back, so it stays at that date until the clocks catch up \
-             (`outvote status` shows the date)"
+             (`Status::dated_us` has the date)"
         );
     }
     std::mem::replace(&mut report.dated_us, dated_us) != dated_us
@@ -155,7 +155,7 @@ fn renew_date(report: &mut Report, me: ReplicaId, committed: WallTime) -> bool {
 
 /// Returns the last block's timestamp if it is ahead of the clocks. This can be determined only if
 /// the other replicas' clocks confirm the local time.
-fn dated_ahead(report: &Report, me: ReplicaId, committed: WallTime) -> Option<u64> {
+fn dated_ahead(report: &Status, me: ReplicaId, committed: WallTime) -> Option<u64> {
     let own_ahead_us = report.replicas.get(me.index())?.clock_ahead_us.filter(|_| report.clocks_agree)?;
     let now_us = Clock::wall().0.saturating_add_signed(own_ahead_us.saturating_neg());
     (committed.0 > now_us.saturating_add(DATED_AHEAD_MIN_US)).then_some(committed.0)

@@ -5,15 +5,15 @@ use outvote_replica::Note;
 use outvote_types::ReplicaId;
 
 /// D17: what an operator must do for a member whose key may not vote.
-pub(crate) const NEW_KEYS_REMEDY: &str = "To vote again it needs new keys: stop it, and run the `restore` \
-    command, or call `setup::Restore` in your own program. See \"A replica has lost its disk or its log\" in \
+pub(crate) const NEW_KEYS_REMEDY: &str = "To vote again it needs new keys: stop it, and restore it, or \
+    call `setup::Restore` in your own program. See \"A replica has lost its disk or its log\" in \
     docs/recovery.md";
 
 /// Logs that a member has become unreachable, or reachable again.
 pub(crate) fn log_reachability(peer: ReplicaId, presence: ReachabilityChange) {
     match presence {
         ReachabilityChange::Unlinked => {
-            tracing::warn!(%peer, "a replica is offline: it has stopped or cannot be reached; run the operator command `doctor`, or call `NodeHandle::status`");
+            tracing::warn!(%peer, "a replica is offline: it has stopped or cannot be reached; `Health` says whether writes go on");
         }
         ReachabilityChange::Silent => {
             tracing::warn!(%peer, "a replica is unresponsive: it is connected but sends nothing, so its machine may be frozen");
@@ -47,7 +47,7 @@ pub(crate) fn log_note(note: &Note) {
         Note::OtherFinalState { leader } => tracing::warn!(
             leader = leader.0,
             "not voting for the membership change, because the leader's state differs from this replica's. \
-             If this repeats, withdraw your approval so that writes resume, and run `outvote doctor`"
+             If this repeats, withdraw your approval so that writes resume, and check the members' status"
         ),
         Note::Entered { view, leader } => {
             tracing::info!(view = view.0, leader = leader.0, "entered a new view")

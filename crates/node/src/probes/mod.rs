@@ -2,10 +2,12 @@
 //! server without a replica, direct access to the blob service, and a start that is interrupted.
 
 mod blob_service;
+#[cfg(feature = "http")]
 mod http_side;
 
 pub use crate::recovery::interrupt_start;
 pub use blob_service::TestBlobService;
+#[cfg(feature = "http")]
 pub use http_side::HttpSide;
 
 use crate::process::Identity;

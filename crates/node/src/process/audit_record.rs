@@ -75,7 +75,7 @@ impl AuditRecord {
                 epoch,
                 leader,
                 "other replicas have voted for a block with a forged client signature, so the cluster has \
-                 more liars than it tolerates; run the operator command `doctor`"
+                 more liars than it tolerates; `Status::forgeries` lists the blocks"
             );
         }
     }

@@ -143,7 +143,7 @@ impl CommandMonitor {
         let message = format!(
             "this program would change confirmed history, because it gives another result or other writes \
              for {}. That change was not stored. {}. If the behaviour has not changed, the application is not \
-             deterministic, so correct it and run `outvote rebuild`",
+             deterministic, so correct it and rebuild the state",
             self.changed_command()?,
             Remedy::KeepBehaviour
         );
@@ -188,7 +188,7 @@ impl CommandMonitor {
         let variant = self.variant_of(self.records.progress.running.map(|(_, command)| command));
         tracing::warn!(
             "the previous process {}{variant}. The command now runs again. If it hangs or ends the process, as a \
-             stack overflow or an abort does, `outvote doctor` shows how to reject it",
+             stack overflow or an abort does, correct the application, or have the command rejected",
             stage.describe_exit(&command)
         );
         tokio::time::sleep(LOG_DELAY).await;
@@ -232,7 +232,9 @@ impl CommandMonitor {
         }
         let mut stall = Stall { command: recorder.current.as_ref().map(CommandName::of) };
         let (stuck, variant) = (stall.describe(), self.variant_of(recorder.current));
-        tracing::error!("{stuck}{variant}, so nothing else runs here. Run `outvote doctor` for the remedy");
+        tracing::error!(
+            "{stuck}{variant}, so nothing else runs here. Correct the application, and restart the replica"
+        );
         if let Some(command) = stall.command.as_mut().filter(|_| self.is_private) {
             command.author = None;
         }

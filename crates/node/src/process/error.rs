@@ -14,10 +14,7 @@ fn at(line: usize) -> String {
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
     /// A file cannot be read.
-    #[error(
-        "cannot read {path}: {source}. Create the replica directory with the operator command `init` \
-         or `gather`, or pass the correct one with --home"
-    )]
+    #[error("cannot read {path}: {source}. Create the replica directory first, or check its path")]
     Read {
         /// The path of the file.
         path: PathBuf,
@@ -97,10 +94,8 @@ pub enum NodeError {
     },
     /// The committee file is missing or unreadable.
     #[error(
-        "cannot read {path}: {source}. Install the file from the operator command `committee create` as \
-         config/committee.toml on every replica. To join a running cluster, copy that file from any \
-         member. If the operator command `gather` was interrupted, run it again instead. A \
-         program calls `setup::join` before it starts its replica"
+        "cannot read {path}: {source}. The replica has not joined a cluster yet, so call `setup::join` \
+         before you start it"
     )]
     NoCommittee {
         /// The path of the file.
@@ -114,7 +109,7 @@ pub enum NodeError {
     /// This replica's keys are not in the committee.
     #[error(
         "this replica's key {key} is not in {committee}: install the committee file that lists it, or \
-         have a member propose this replica with `outvote committee add`. If this is a member whose \
+         have a member propose this replica as a new member. If this is a member whose \
          disk was wiped, restore keys/ from a backup"
     )]
     NotAMember {
@@ -125,8 +120,8 @@ pub enum NodeError {
     },
     /// This replica has left the committee and deleted its consensus key.
     #[error(
-        "{home} has left its cluster and no longer has a consensus key, so there is nothing to start. To become a member again, run \
-         `outvote gather` or `outvote init` with a new directory. Keep this directory if its client/ holds chat keys; `outvote doctor` lists them"
+        "{home} has left its cluster and no longer has a consensus key, so there is nothing to start. \
+         To become a member again, create a new replica directory. Keep this one if it holds users' keys"
     )]
     Left {
         /// The replica directory.
@@ -136,7 +131,7 @@ pub enum NodeError {
     #[error(
         "this replica's link key {found} does not match the link_key {expected} that {committee} lists \
          for member {member}: restore keys/link.key from a backup. If it is lost, the members must \
-         replace this replica (`outvote gather --invite --replace {member}` or `outvote committee replace`)"
+         replace this replica, whose number is {member}, with a newly created replica"
     )]
     WrongLinkKey {
         /// The member that has this consensus key.
@@ -193,8 +188,8 @@ pub enum NodeError {
          one (reported by replica {shown_by}). This process is exiting, because two processes with one \
          key count as a liar. To keep this process, stop the other process first and use its replica \
          directory, which is more recent. If you did not start the other process, the keys were copied \
-         and someone else can vote as this replica: replace it with `outvote committee replace`, or \
-         with `outvote gather --invite --replace ID` on another member's machine"
+         and someone else can vote as this replica: have the other members replace it with one that has \
+         new keys"
     )]
     RunsTwice {
         /// The replica that provided the proof.
@@ -206,7 +201,7 @@ pub enum NodeError {
     #[error(transparent)]
     Transport(#[from] outvote_transport::TransportError),
     /// The directory for a new replica is not empty.
-    #[error("{path} is not empty, and `init` never overwrites keys. Choose another directory")]
+    #[error("{path} is not empty, and keys are never overwritten. Choose another directory")]
     HomeExists {
         /// The path of the directory.
         path: PathBuf,

@@ -19,7 +19,6 @@ mod partition;
 mod past_evidence;
 mod priority;
 mod reply_policy;
-mod report;
 mod retention_hold;
 mod shared_status;
 mod state_comparison;
@@ -48,12 +47,11 @@ pub(crate) use outvote_membership::NOT_A_MEMBER;
 pub(crate) use past_evidence::{PastEvidence, PastProof};
 pub(crate) use priority::lower_priority;
 pub(crate) use reply_policy::ReplyPolicy;
-pub use report::Report;
 pub(crate) use retention_hold::RetentionHold;
 pub(crate) use shared_status::SharedStatus;
 pub(crate) use status::{
     BlobCounts, ChangeStatus, DiskLevel, DiskStatus, EvidenceStatus, Forgery, ForkStatus, LogicStatus,
-    PushStatus, ReplicaStatus, RulesStatus, Status,
+    PushStatus, ReplicaStatus, RulesStatus, Standing, Status,
 };
 pub(crate) use supervisor::Supervisor;
 pub(crate) use text_file::read_text;

@@ -7,7 +7,7 @@ use super::status::FormerEvidence;
 use super::{EvidenceStatus, Identity};
 use outvote_crypto::{Checker, CommitteeChain, Scheme};
 use outvote_types::evidence::Charge;
-use outvote_types::{Epoch, Evidence, PublicKey, encode};
+use outvote_types::{Digest, Epoch, Evidence, PublicKey, encode};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The size limit for each of the two reported lists, in hexadecimal digits. The status report must
@@ -25,7 +25,7 @@ pub(crate) struct PastProof {
     pub(crate) evidence: Evidence,
     pub(crate) accused_key: PublicKey,
     charge: Charge,
-    id: String,
+    id: Digest,
     digits: String,
 }
 
@@ -41,7 +41,8 @@ impl PastProof {
             let charge = Checker::new(committee.clone(), Arc::clone(scheme)).check_evidence(&evidence)?;
             Some((epoch, committee.member(charge.accused)?.consensus_key, charge))
         })?;
-        let (id, digits) = (evidence.id().to_hex(), hex::encode(encode(&evidence)));
+        let id = evidence.id();
+        let digits = hex::encode(encode(&evidence));
         Some(Self { epoch, evidence, accused_key, charge, id, digits })
     }
 }
@@ -91,7 +92,7 @@ impl PastEvidence {
         self.reported(|proof| {
             Some(EvidenceStatus {
                 accused: identity.place_of(&proof.accused_key)?.0,
-                id: proof.id.clone(),
+                id: proof.id,
                 rule: proof.charge.rule.describe().into(),
                 view: proof.charge.view.0,
                 sequence: proof.charge.sequence.0,
@@ -111,9 +112,9 @@ impl PastEvidence {
     pub(crate) fn against_former_members(&self, identity: &Identity) -> Vec<FormerEvidence> {
         self.reported(|proof| {
             identity.place_of(&proof.accused_key).is_none().then(|| FormerEvidence {
-                id: proof.id.clone(),
+                id: proof.id,
                 epoch: proof.epoch.0,
-                accused_key: proof.accused_key.to_hex(),
+                accused_key: proof.accused_key,
                 proof: proof.digits.clone(),
             })
         })

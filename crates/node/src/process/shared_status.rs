@@ -3,7 +3,7 @@
 use super::partition::Partition;
 use super::state_comparison::StateComparison;
 use super::status::{LogicStatus, RulesStatus, UsedUpBudget, members_in_debt};
-use super::{Clock, DiskSpace, Identity, ReplicaStatus, Report, locked};
+use super::{Clock, DiskSpace, Identity, ReplicaStatus, Status, locked};
 use outvote_admission::StoredDebts;
 use outvote_replica::Suspicion;
 use outvote_types::{Committee, Digest, ReplicaId, Sequence, WallTime};
@@ -17,7 +17,7 @@ use tokio::sync::watch;
 /// data.
 #[derive(Debug)]
 pub(crate) struct SharedStatus {
-    report: watch::Sender<Report>,
+    report: watch::Sender<Status>,
     /// The last executed block, updated immediately. The core updates the corresponding field in
     /// `report` later.
     executed: watch::Sender<Sequence>,
@@ -44,7 +44,7 @@ pub(crate) struct SharedStatus {
 
 impl SharedStatus {
     pub(crate) fn new(identity: &Identity) -> Self {
-        let report = watch::Sender::new(Report::initial(&identity.committee, identity.me));
+        let report = watch::Sender::new(Status::initial(&identity.committee, identity.me));
         Self {
             report,
             executed: watch::Sender::default(),
@@ -63,17 +63,17 @@ impl SharedStatus {
     }
 
     /// Returns a copy of the latest report, with the current time.
-    pub(crate) fn report(&self) -> Report {
-        Report { now_us: Clock::wall().0, ..self.report.borrow().clone() }
+    pub(crate) fn report(&self) -> Status {
+        Status { now_us: Clock::wall().0, ..self.report.borrow().clone() }
     }
 
     /// Returns a receiver that is notified whenever the report changes.
-    pub(crate) fn subscribe(&self) -> watch::Receiver<Report> {
+    pub(crate) fn subscribe(&self) -> watch::Receiver<Status> {
         self.report.subscribe()
     }
 
     /// Calls `read` with the latest report, without copying it.
-    pub(crate) fn read<T>(&self, read: impl FnOnce(&Report) -> T) -> T {
+    pub(crate) fn read<T>(&self, read: impl FnOnce(&Status) -> T) -> T {
         read(&self.report.borrow())
     }
 
@@ -98,7 +98,7 @@ impl SharedStatus {
 
     /// Updates the report. `change` must return true if it modified the report, so that subscribers
     /// are notified.
-    pub(crate) fn change(&self, change: impl FnOnce(&mut Report) -> bool) {
+    pub(crate) fn change(&self, change: impl FnOnce(&mut Status) -> bool) {
         self.report.send_if_modified(change);
     }
 

@@ -66,7 +66,7 @@ impl StateComparison {
             )
         });
         if let (Some(problem), None) = (&problem, &self.problem) {
-            tracing::error!("{problem}. Run `outvote doctor` for the remedy");
+            tracing::error!("{problem}. Check that the application is deterministic");
         }
         self.problem = problem;
     }

@@ -358,8 +358,8 @@ fn check_first_rules(
     let Some(known) = known.filter(|known| *known < rules) else { return Ok(()) };
     let error = CommitteeFileError::Unsound(format!(
         "the cluster starts with rules version {rules} of the application's logic, but this program \
-         supports only versions up to {known}. Upgrade the program, or create a new committee with \
-         `outvote committee create --rules {known}`"
+         supports only versions up to {known}. Upgrade the program, or found a new cluster with `rules \
+         = {known}`"
     ));
     Err(NodeError::Committee { path: home.committee(), error })
 }

@@ -163,7 +163,7 @@ fn check_history(archive: &Archive, origin: SequenceOffset, confirmed: Sequence)
     if origin != SequenceOffset::default() && confirmed == Sequence(0) {
         return Err(RebuildError::Refused(
             "this cluster started from a snapshot, so its blocks alone cannot produce the state. Move \
-             data/state.redb away and keep it, and run `outvote snapshot restore FILE` with that snapshot. \
+             data/state.redb away and keep it, and call `Snapshot::restore` with that snapshot. \
              The next start then executes all blocks from the log"
                 .into(),
         ));

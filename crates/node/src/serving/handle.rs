@@ -4,18 +4,18 @@
 use super::executed_blocks::ExecutedSource;
 use super::{BlobConfig, BlobService, ExecutedBlocks, ExecutedSender, ServingState, status_statement};
 use crate::execution::ExecutionJob;
-use crate::process::{ChangeStatus, Clock, DemoBehaviour, Identity, NOT_A_MEMBER, Report, Status};
+use crate::process::{ChangeStatus, Clock, Identity, NOT_A_MEMBER, Status};
 use outvote_crypto::{CommitteeChain, Scheme, sign_body};
 use outvote_membership::{ChangeRejection, MembershipChangeRequest};
-use outvote_session::{CommitteeFile, QueryResponse, SignedStatement};
+use outvote_session::{CommitteeFile, SignedStatement};
 use outvote_types::{
-    Answer, Approval, Challenge, Digest, Epoch, MigrationCertificate, PublicKey, ReplicaId,
-    ResponseStatement, Sequence, SequenceOffset, Signed, ToClient,
+    Answer, Approval, Challenge, Digest, Epoch, MigrationCertificate, PublicKey, ReplicaId, Sequence,
+    SequenceOffset, Signed,
 };
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
-use tokio::sync::{Semaphore, broadcast, oneshot, watch};
+use tokio::sync::{Semaphore, oneshot, watch};
 
 /// The maximum number of concurrent queries from the application's routes. Each response can be 1
 /// MiB, and waits for a low-priority HTTP thread.
@@ -30,7 +30,7 @@ pub struct NodeHandle {
     query_slots: Arc<Semaphore>,
     /// Signs [`Approval`]s, status statements and a demo replica's lies. `None` in tests that run
     /// only the HTTP server.
-    scheme: Option<Arc<dyn Scheme>>,
+    pub(super) scheme: Option<Arc<dyn Scheme>>,
     /// `None` in tests that run only the HTTP server.
     blobs: Option<Arc<BlobService>>,
 }
@@ -61,12 +61,6 @@ impl NodeHandle {
 
     pub(crate) const fn blobs(&self) -> Option<&Arc<BlobService>> {
         self.blobs.as_ref()
-    }
-
-    /// Makes the replica drop the consensus messages of the members with these keys, for tests.
-    #[doc(hidden)]
-    pub fn cut_off(&self, members: Vec<PublicKey>) {
-        self.state.status.partition.set(members);
     }
 
     pub(crate) fn monitor(&self) -> Option<Arc<crate::process::CommandMonitor>> {
@@ -252,7 +246,8 @@ impl NodeHandle {
 
     /// Returns the part of [`NodeHandle::status`] that concerns consensus and membership.
     #[must_use]
-    pub fn report(&self) -> Report {
+    #[doc(hidden)]
+    pub fn report(&self) -> Status {
         self.state.status.report()
     }
 
@@ -265,10 +260,11 @@ impl NodeHandle {
         self.state.status.used_up_budgets(&self.state.identity().committee.committee)
     }
 
-    /// Returns a receiver that is notified whenever the status report changes. After the node has
-    /// stopped, it keeps the last report. To detect the stop, use [`NodeHandle::executed`].
+    /// Returns a receiver that is notified whenever the status of consensus or membership changes.
+    /// Its value lacks this replica's own services and resources, so anybody may see it. After the
+    /// node has stopped, it keeps the last value. To detect the stop, use [`NodeHandle::executed`].
     #[must_use]
-    pub fn reports(&self) -> watch::Receiver<Report> {
+    pub fn reports(&self) -> watch::Receiver<Status> {
         self.state.status.subscribe()
     }
 
@@ -306,37 +302,6 @@ impl NodeHandle {
         self.state.status.executed()
     }
 
-    /// Returns how often a demo replica has altered, added or withheld messages because of the
-    /// behaviour with this name, since it started or the membership last changed.
-    #[must_use]
-    pub fn lies_told(&self, behaviour: &str) -> u64 {
-        self.state.identity().lies.get(behaviour)
-    }
-
-    /// Returns the response that a demo replica forwards instead of `answered` if it was told to
-    /// corrupt responses. It contains the replica's own lie and signature, next to the other
-    /// replicas' signatures, which no longer match. Returns `None` on every other replica.
-    #[must_use]
-    pub fn falsified(&self, answered: &QueryResponse) -> Option<QueryResponse> {
-        DemoBehaviour::are_possible(self.state.identity()).ok()?;
-        let me = self.me();
-        let behaviour = self.state.status.read(|report| {
-            let own = report.replicas.get(me.index()).filter(|own| own.behaviour != "honest");
-            own.map(|own| own.behaviour.clone())
-        })?;
-        let mut lies = DemoBehaviour::new(self.state.identity(), self.scheme.as_ref()?);
-        lies.switch(&behaviour).ok()?;
-        let mut proof = answered.proof.clone();
-        let place = proof.iter().position(|outcome| outcome.body.replica == me).unwrap_or(0);
-        let own = proof.get_mut(place)?;
-        own.body = ResponseStatement { replica: me, ..own.body };
-        let honest_response =
-            ToClient::Answer { id: 0, outcome: own.clone(), answer: answered.answer.clone() };
-        let ToClient::Answer { outcome, answer, .. } = lies.answer(honest_response)? else { return None };
-        *own = outcome;
-        (answer != answered.answer).then_some(QueryResponse { answer, proof, ..*answered })
-    }
-
     /// Returns the next nonce that this replica will execute for a session. Returns `None` while
     /// the replica is replaying its log, repairing its state or stopping.
     pub async fn next_nonce(&self, session: PublicKey) -> Option<outvote_types::Nonce> {
@@ -349,14 +314,6 @@ impl NodeHandle {
         });
         self.execution.send(job).ok()?;
         receiver.await.ok()
-    }
-
-    /// Subscribes to this replica's incoming messages and notes, one line each in the format of the
-    /// simulator's traces. Returns `None` outside demo clusters. While a subscriber exists, every
-    /// message is decoded a second time.
-    #[must_use]
-    pub fn heard(&self) -> Option<broadcast::Receiver<Arc<str>>> {
-        Some(self.state.recorder.as_ref()?.watch())
     }
 
     /// Subscribes to blocks as this replica executes them. A subscriber that lags is told how many

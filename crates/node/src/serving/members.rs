@@ -6,7 +6,7 @@
 use super::ServingState;
 use super::clocks::{ClockComparison, ClockReading, compare};
 use super::evidence_exchange::{Examined, OfferedProof};
-use crate::process::{Clock, DiskStatus, Identity, PeerDisks, Report, SharedStatus};
+use crate::process::{Clock, DiskStatus, Identity, PeerDisks, SharedStatus, Status};
 use outvote_crypto::Scheme;
 use outvote_transport::{FrameReader, FrameWriter, Limits};
 use outvote_types::{Blob, Digest, ReplicaId, Sequence, ToClient, ToReplica, decode, encode};
@@ -150,13 +150,13 @@ fn peer_disks(identity: &Identity, status: &SharedStatus, members: &[Member]) ->
     disks
 }
 
-fn are_clocks_right(report: &Report) -> bool {
+fn are_clocks_right(report: &Status) -> bool {
     report.clocks_agree && !report.replicas.iter().any(|entry| entry.clock_wrong)
 }
 
 /// Updates the report with the members' self-reported status and the clock comparison. Returns true
 /// if the report changed.
-fn note(report: &mut Report, members: &[Member], clocks: &ClockComparison) -> bool {
+fn note(report: &mut Status, members: &[Member], clocks: &ClockComparison) -> bool {
     let me = report.me;
     let mut changed = std::mem::replace(&mut report.clocks_agree, clocks.has_majority) != clocks.has_majority;
     for ((id, member), clock) in (0..).map(ReplicaId).zip(members).zip(&clocks.clocks) {

@@ -8,6 +8,7 @@ mod blobs;
 mod clients;
 pub mod clocks;
 mod confirmation_report;
+mod demo_handle;
 mod directory;
 mod evidence_exchange;
 mod executed_blocks;
@@ -38,6 +39,7 @@ pub(crate) use clients::{
     ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob, SharedAdmission, accept,
     answerers,
 };
+pub use demo_handle::DemoHandle;
 use directory::directory_report;
 pub(crate) use executed_blocks::ExecutedSender;
 pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};

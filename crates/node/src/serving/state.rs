@@ -117,7 +117,7 @@ impl ServingState {
     /// Returns the part of the status that `/status` shows.
     pub(crate) fn http_status(&self) -> Status {
         let blobs = *self.blob_counts.borrow();
-        Status { blobs, ..self.status.report().into() }
+        Status { blobs, ..self.status.report() }
     }
 
     /// Returns the status that is sent to clients and other replicas.

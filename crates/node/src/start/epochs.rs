@@ -19,10 +19,9 @@ use super::maintenance::MembershipMaintenance;
 use super::rejoining::Rejoining;
 use crate::directory::{OfflineSince, identity_in, save_current_committee};
 use crate::execution::{ExecutionJob, LookupCallback, with_ledger};
-use crate::http::record_former_members;
 use crate::ordering::{CoreEvent, EpochEvent};
 use crate::ordering::{NEW_KEYS_REMEDY, OpenLog, executed_in};
-use crate::process::{EvidenceStatus, Identity, NodeError, Report};
+use crate::process::{EvidenceStatus, Identity, NodeError, Standing, Status};
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_membership::{
     Input, LocalNode, Membership, Role, Runtime, Transition, durable_state, learner_code,
@@ -98,7 +97,8 @@ impl Epochs {
             // time to send its last messages.
             blocking(&resources, move |resources| {
                 resources.logs.data_dir.raise_version()?;
-                record_former_members(resources.state.identity(), &identity);
+                #[cfg(feature = "http")]
+                crate::http::record_former_members(resources.state.identity(), &identity);
                 save_current_committee(&resources.home, &identity, &names)
             })
             .await?;
@@ -106,9 +106,9 @@ impl Epochs {
         self.stop_runtime().await?;
         if let Some((identity, _)) = later {
             tracing::info!(epoch = identity.lineage.epoch().0, "the members have changed");
-            let standing = Role::outside(&identity.lineage, &self.node.member.consensus_key).name();
+            let standing = Standing::of(Role::outside(&identity.lineage, &self.node.member.consensus_key));
             let evidence = self.carry_evidence_over(&identity).await?;
-            let report = Report { standing, evidence, ..Report::initial(&identity.committee, identity.me) };
+            let report = Status { standing, evidence, ..Status::initial(&identity.committee, identity.me) };
             // Publish the identity before the report, so that a task woken by the report sees the
             // new committee.
             resources.state.identities.push(identity);
@@ -182,7 +182,7 @@ impl Epochs {
             let Some(log) = log else { return std::future::pending().await };
             let (epoch, recovered) = (state.identity().lineage.epoch(), log.legacy()?);
             self.log = Some(OpenLog { epoch, log, recovered });
-            let own = |report: &Report| {
+            let own = |report: &Status| {
                 report.replicas.get(usize::from(report.me)).map(|own| own.behaviour.clone())
             };
             self.behaviour = state.status.read(own).filter(|behaviour| behaviour != "honest");
@@ -294,14 +294,14 @@ impl Epochs {
                 );
             }
             Role::Newcomer if !log.may_vote() => tracing::error!(
-                "this machine can never become a member, because the voting state that `outvote init` \
-                 wrote to its data/ directory is lost. Put the original files back, or run `outvote \
-                 init` with a new directory and ask a member to propose the new identity"
+                "this machine can never become a member, because the first voting state in its data/ \
+                 directory is lost. Put the original files back, or create a new replica directory and \
+                 ask a member to propose the new identity"
             ),
             Role::Newcomer => tracing::info!(
                 code = learner_code(&resources.own()),
-                "this machine is not a member yet: a member must propose it with `outvote committee add` \
-                 or `replace`. If it came with a join token, run `outvote gather` instead to continue"
+                "this machine is not a member yet: it gets a vote once the members approve a change \
+                 that adds it"
             ),
             _ => tracing::info!(
                 "the committee changed while this replica was behind; fetching the missing blocks"
@@ -331,7 +331,8 @@ impl Epochs {
         state.changes.control(|machine| machine.start_runtime(Runtime { node, lineage, role, may_vote }));
         state.status.change(|report| {
             let entered = (role == Role::Member).then_some(report.me);
-            (report.standing, report.entered) = (role.name(), entered.into_iter().collect());
+            report.standing = Standing::of(role);
+            report.entered = entered.into_iter().collect();
             true
         });
         self.maintenance.begin(&self.resources, role);

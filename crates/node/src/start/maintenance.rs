@@ -7,7 +7,7 @@ use super::evidence_files;
 use super::web_announcement::WebAnnouncement;
 use crate::directory::{OfflineSince, SavedMembership, former_key, save_current_committee};
 use crate::ordering::CoreEvent;
-use crate::process::{ChangeStatus, Clock, ForkStatus, Identity, NodeError, Report};
+use crate::process::{ChangeStatus, Clock, ForkStatus, Identity, NodeError, Status};
 use crate::recovery::renewal;
 use outvote_membership::{Input, Role};
 use outvote_replica::Event;
@@ -78,7 +78,7 @@ impl MembershipMaintenance {
     pub(super) async fn run_once(&mut self, resources: &Arc<NodeResources>) -> Result<(), NodeError> {
         let membership = &resources.state.changes;
         let me = resources.state.identity().me.index();
-        let is_observer = |report: &Report| report.replicas.get(me).is_some_and(|own| own.observer);
+        let is_observer = |report: &Status| report.replicas.get(me).is_some_and(|own| own.observer);
         if self.role == Role::Member && resources.state.status.read(is_observer) {
             membership.handle(Input::BecameObserver);
         }

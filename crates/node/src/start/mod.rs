@@ -10,6 +10,9 @@ mod node;
 mod rejoining;
 mod running;
 mod sockets;
+mod start_thread;
+#[cfg_attr(not(feature = "http"), path = "no_web.rs")]
+mod web;
 mod web_announcement;
 
 #[cfg(test)]

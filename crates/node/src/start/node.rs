@@ -7,9 +7,10 @@ use super::execution::start_execution;
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
 use super::sockets::{Listeners, Sockets, own_address};
+use super::start_thread::on_own_thread;
+use super::web::Web;
 use crate::config::Settings;
 use crate::directory::{NodeDir, load_identity};
-use crate::http::{self, AppRoutes, PublicSite};
 use crate::process::{Clock, DiskWatch, NodeError, Released, Workers};
 use crate::recovery::{Disk, record_types_after_switch, record_types_unless_waiting};
 use crate::serving::{
@@ -32,21 +33,17 @@ use tokio::sync::mpsc::UnboundedReceiver;
 /// HTTP route.
 const EXECUTED_BLOCKS_KEPT: usize = 256;
 
-/// Creates the application's HTTP routes from a handle to the node.
-type MakeRoutes = Box<dyn FnOnce(&NodeHandle) -> AppRoutes + Send>;
-
 /// A replica that is ready to start.
 pub struct Node {
     home: NodeDir,
-    settings: Settings,
+    pub(super) settings: Settings,
     application: Box<dyn Application>,
     rules: RulesTask,
-    routes: MakeRoutes,
+    pub(super) web: Web,
     listeners: Option<Listeners>,
     connector: Connector,
     /// Whether the configured ports are opened even if the transport does not need them.
     opens_ports: bool,
-    site: Option<PublicSite>,
     /// Whether the replica starts although its state was saved in a snapshot.
     ignores_snapshot: bool,
     web_address: Option<String>,
@@ -65,17 +62,15 @@ impl Node {
     /// Creates a replica from its directory, using `settings` instead of the configuration file.
     #[must_use]
     pub fn with_settings(home: NodeDir, settings: Settings, application: Box<dyn Application>) -> Self {
-        let routes: MakeRoutes = Box::new(|_| AppRoutes::default());
         Self {
             home,
             settings: settings.with_https_host(),
             rules: RulesTask::of(&*application),
             application,
-            routes,
+            web: Web::default(),
             listeners: None,
             connector: Connector::default(),
             opens_ports: false,
-            site: None,
             ignores_snapshot: false,
             web_address: None,
         }
@@ -93,13 +88,6 @@ impl Node {
     #[must_use]
     pub fn approving_rules(&self) -> tokio::sync::watch::Receiver<()> {
         self.rules.running.subscribe()
-    }
-
-    /// Adds the application's own routes to the HTTP server.
-    #[must_use]
-    pub fn routes(mut self, make: impl FnOnce(&NodeHandle) -> AppRoutes + Send + 'static) -> Self {
-        self.routes = Box::new(make);
-        self
     }
 
     /// Uses these sockets instead of the configured addresses.
@@ -136,23 +124,11 @@ impl Node {
     }
 
     /// Listens on `network.listen` and `network.http` although the replica has a
-    /// [transport](Self::transport), for TCP clients, your [routes](Self::routes) and the metrics.
+    /// [transport](Self::transport), for TCP clients, your HTTP routes and the metrics.
     #[must_use]
     pub const fn open_ports(mut self) -> Self {
         self.opens_ports = true;
         self
-    }
-
-    /// Also serves the HTTP routes under a public HTTPS address. `outvote_https` calls this.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn public_site(mut self, site: PublicSite) -> Self {
-        let hosts = &mut self.settings.network.http_hosts;
-        if !hosts.iter().any(|host| http::host_in_setting(host).as_ref() == Some(&site.host)) {
-            hosts.push(site.host.clone());
-        }
-        self.site = Some(site);
-        self.open_ports()
     }
 
     /// H25: announces this `HOST:PORT` as the address of the web app. An empty text withdraws it.
@@ -186,7 +162,7 @@ impl Node {
 
     /// Starts the replica's threads and tasks. Must be called inside a Tokio runtime, which will
     /// drive the peer and client connections. The runtime must outlive the replica, and its threads
-    /// must not be blocked.
+    /// must not be blocked. The data is opened on another thread, so this call does not block them.
     ///
     /// A node that is not in its committee also starts. It waits until a member proposes to add it,
     /// copies the state, and becomes a member when the membership change takes effect.
@@ -204,14 +180,14 @@ impl Node {
     /// The future is boxed so that the node's code is compiled once, in this crate, instead of in
     /// every program that starts a replica.
     fn starting(self) -> Pin<Box<dyn Future<Output = Result<RunningNode, NodeError>> + Send>> {
-        Box::pin(self.begin())
+        Box::pin(on_own_thread(Box::pin(self.begin())))
     }
 
     async fn begin(self) -> Result<RunningNode, NodeError> {
         if !self.ignores_snapshot {
             refuse_after_snapshot(&self.home)?;
         }
-        let Self { home, settings, application, rules, routes, listeners, site, .. } = self;
+        let Self { home, settings, application, rules, mut web, listeners, .. } = self;
         check_settings(&settings)?;
         let (roster, keys, identity) = load_identity(&home)?;
         let age = settings.limits.history_age(&*application, &identity);
@@ -220,7 +196,7 @@ impl Node {
         let connector = self.connector.for_replica(link_key);
         // Bind the sockets first, so that a port conflict is detected before anything is written.
         let needs_ports = self.opens_ports || connector.needs_port(&own_address(&home, &identity));
-        let Sockets { links, page, http } = Sockets::open(listeners, needs_ports, &settings).await?;
+        let Sockets { links, page } = Sockets::open(listeners, needs_ports, &settings, &mut web).await?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let is_private = application.is_private();
@@ -286,10 +262,7 @@ impl Node {
         shutdown.add_task(membership);
         shutdown.add_task(rules.run(handle.clone()));
         let node = RunningNode::new(handle.with_blobs(&blobs), guard, (failures, released));
-        let router = http::router(node.handle(), routes(node.handle()), &hosts, http::ANSWER_TIMEOUT);
-        if let Some((runtime, socket)) = http {
-            shutdown.add_http(runtime, http::serve_all(socket, router, site));
-        }
+        web.serve(node.handle(), &hosts, &shutdown);
         Ok(node)
     }
 }
@@ -320,7 +293,7 @@ fn attester(
     http: Option<SocketAddr>,
     hosts: &[String],
 ) -> Attester {
-    let hosts = hosts.iter().filter_map(|host| http::host_in_setting(host)).collect();
+    let hosts = Web::hosts(hosts);
     Attester { scheme: Arc::clone(scheme), link_key: link.public_key(), http, hosts }
 }
 

@@ -2,6 +2,7 @@
 
 use super::epoch_runtime::EpochRuntime;
 use crate::execution::ExecutionJob;
+#[cfg(feature = "http")]
 use crate::http::HttpRuntime;
 use crate::ordering::{CoreEvent, CoreSender};
 use crate::process::{NodeError, Released, Supervisor, Workers};
@@ -38,6 +39,7 @@ struct Parts {
     /// The listening port, or `None` once shutdown has begun.
     port: Option<Port>,
     epoch_runtime: Option<EpochRuntime>,
+    #[cfg(feature = "http")]
     http: Option<HttpRuntime>,
     workers: Option<Workers>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
@@ -86,6 +88,7 @@ impl Shutdown {
     }
 
     /// Like `add_task`, but runs the task on the HTTP server's own runtime.
+    #[cfg(feature = "http")]
     pub(super) fn add_http(&self, runtime: HttpRuntime, work: impl Future<Output = ()> + Send + 'static) {
         let task = runtime.handle().map(|handle| self.supervisor().task(handle, work));
         let mut parts = self.parts();
@@ -154,6 +157,7 @@ impl Shutdown {
             workers.end();
         }
         parts.tasks.iter().for_each(tokio::task::JoinHandle::abort);
+        #[cfg(feature = "http")]
         drop(parts.http.take());
         parts
     }
@@ -238,6 +242,7 @@ impl RunningNode {
     ///
     /// # Errors
     /// Returns the reason if the behaviour cannot be switched.
+    #[doc(hidden)]
     pub fn behave(&self, behaviour: &str) -> Result<(), String> {
         if self.handle.blobs().map_or(Ok(false), |blobs| blobs.behaviour.switch(behaviour))? {
             return Ok(());

@@ -1,8 +1,8 @@
 //! Opens a replica's two TCP ports, unless its transport replaces them.
 
+use super::web::Web;
 use crate::config::Settings;
 use crate::directory::NodeDir;
-use crate::http::{self, HttpRuntime};
 use crate::process::{Identity, NodeError};
 use outvote_transport::bind;
 use std::net::SocketAddr;
@@ -14,17 +14,17 @@ use tokio::net::TcpListener;
 pub struct Listeners {
     /// The socket for connections from replicas and clients.
     pub links: std::net::TcpListener,
-    /// The socket for the web app, the HTTP API and the metrics.
+    /// The socket for the web app, the HTTP API and the metrics. Without the feature `http`, it is
+    /// closed.
     pub http: TcpListener,
 }
 
-/// The sockets of a starting replica. Either all fields are set or none is.
+/// The sockets of a starting replica.
 #[derive(Default)]
 pub(super) struct Sockets {
     pub(super) links: Option<std::net::TcpListener>,
     /// The HTTP server's address.
     pub(super) page: Option<SocketAddr>,
-    pub(super) http: Option<(HttpRuntime, TcpListener)>,
 }
 
 impl Sockets {
@@ -33,19 +33,14 @@ impl Sockets {
         given: Option<Listeners>,
         are_needed: bool,
         config: &Settings,
+        web: &mut Web,
     ) -> Result<Self, NodeError> {
-        let Listeners { links, http } = match given {
-            Some(listeners) => listeners,
-            None if are_needed => Listeners {
-                links: bind(config.network.listen)?,
-                http: http::bind(config.network.http).await?,
-            },
+        let (links, http) = match given {
+            Some(Listeners { links, http }) => (links, Some(http)),
+            None if are_needed => (bind(config.network.listen)?, None),
             None => return Ok(Self::default()),
         };
-        let page = http.local_addr().ok();
-        let runtime = HttpRuntime::new()?;
-        let http = runtime.adopt(http)?;
-        Ok(Self { links: Some(links), page, http: Some((runtime, http)) })
+        Ok(Self { links: Some(links), page: web.listen(http, config.network.http).await? })
     }
 }
 

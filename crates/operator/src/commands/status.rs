@@ -3,6 +3,7 @@
 use crate::advice::StoppedReplicas;
 use crate::blob_status;
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
+use crate::common::command_advice::with_commands;
 use crate::common::connection::runtime;
 use crate::common::failure::Failure;
 use crate::common::following;
@@ -48,6 +49,7 @@ impl Status {
             StoppedReplicas::find(self.home_dir.path(), self.home_dir.homes(), &latest.file, &report);
         let backup = Record::of(&NodeDir::new(self.home_dir.path())).last;
         let failure = super::backup::daily_failure(&NodeDir::new(self.home_dir.path()));
+        let failure = failure.as_deref().map(with_commands);
         let json = JsonOutput {
             cluster: &report,
             health: report.survey().health(),

@@ -9,11 +9,10 @@ use crate::common::time_format::now_us;
 use crate::common::{evidence_report, members_report};
 use outvote::client::ConnectionState;
 use outvote::committee::ReplicaId;
-use outvote::{Client, CommitteeFile};
+use outvote::{Client, CommitteeFile, Digest};
 use outvote_node::Status;
 use outvote_node::clocks::{ClockComparison, ClockReading, compare};
 use outvote_node::status::{ReplicaStatus, Standing};
-use outvote_text::escape;
 use outvote_transport::Connector;
 use outvote_transport::overlay::key_in_address;
 use std::time::{Duration, Instant};
@@ -177,7 +176,7 @@ fn replica_entry(file: &CommitteeFile, response: Option<&StatusResponse>, id: Re
     let Some(response @ StatusResponse { status, .. }) = response else { return offline };
     // A replica with the expected key and address may use another committee file, in which case its
     // report describes another cluster.
-    if !status.cluster.is_empty() && status.cluster != file.committee.cluster_id().to_hex() {
+    if ![Digest::default(), file.committee.cluster_id()].contains(&status.cluster) {
         return MemberStatus { other_cluster: short_cluster_id(&status.cluster), ..offline };
     }
     // A replica in another epoch may have another ID.
@@ -186,7 +185,7 @@ fn replica_entry(file: &CommitteeFile, response: Option<&StatusResponse>, id: Re
     let Some(mut own) = response.entry(index) else { return offline };
     // A member that is still copying an earlier epoch has no peer connections, and marks nobody as
     // reachable, not even itself.
-    let is_behind = status.standing == Some(Standing::Behind);
+    let is_behind = status.standing == Standing::Behind;
     own.reachable |= is_behind;
     let peers = (0..file.committee.members.len()).filter(|_| !is_other_epoch && !is_behind);
     let unreachable = peers.filter_map(|peer| response.entry(peer)).filter(|peer| !peer.reachable);
@@ -213,8 +212,8 @@ fn replica_entry(file: &CommitteeFile, response: Option<&StatusResponse>, id: Re
 }
 
 /// Shortens a cluster ID to the prefix that users compare.
-fn short_cluster_id(cluster: &str) -> String {
-    escape(&cluster.chars().take(16).collect::<String>()).into_owned()
+fn short_cluster_id(cluster: &Digest) -> String {
+    cluster.to_hex().chars().take(16).collect()
 }
 
 /// Returns the IDs of the responding replicas that are connected to this one. For a replica on this

@@ -42,7 +42,6 @@ const ALWAYS_SHOWN: [&str; 17] = [
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct ClusterStatus {
     pub cluster: String,
-    #[serde(serialize_with = "mode_name")]
     pub mode: Mode,
     pub demo: bool,
     pub n: usize,
@@ -105,10 +104,6 @@ impl ClusterStatus {
     pub fn proven_lies(&self) -> impl Iterator<Item = (u16, &VerifiedProof)> {
         self.evidence.iter().filter_map(|proof| Some((proof.accused?, proof)))
     }
-}
-
-fn mode_name<S: Serializer>(mode: &Mode, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_str(mode.name())
 }
 
 /// A member's own entry, to which this type dereferences, and what others know about the member.

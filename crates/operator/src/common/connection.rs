@@ -3,7 +3,8 @@
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
 use outvote::Client;
-use outvote::client::{Committed, RequestId, SubmitResult};
+use outvote::client::RequestId;
+use outvote::client::untyped::{Committed, SubmitResult};
 use outvote::keys::SessionKey;
 pub use outvote_client_dir::connection::tunables;
 use outvote_client_dir::{Error, connection};

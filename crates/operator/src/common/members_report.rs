@@ -3,6 +3,7 @@
 
 use crate::common::cluster_status::ClusterStatus;
 use outvote_node::status::{ChangeStatus, ForkStatus, LearnerStatus, Standing, Status};
+use outvote_types::PublicKey;
 use outvote_types::limits::MAX_REPLICAS;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -11,13 +12,14 @@ use std::collections::BTreeSet;
 /// per member.
 pub(super) fn add(merged: &mut ClusterStatus, reports: &[Option<&Status>]) {
     let f = merged.f;
-    let is_current = |report: &Status| report.committee == merged.committee;
+    let is_current = |report: &Status| report.committee.to_hex() == merged.committee;
     let current: Vec<&Status> =
         reports.iter().copied().flatten().filter(|report| is_current(report)).collect();
     for (index, replica) in merged.replicas.iter_mut().enumerate() {
         replica.standing = reports.get(index).copied().flatten().and_then(|own| {
-            let has_entered = own.standing? == Standing::Member && is_current(own);
-            Some(if has_entered { Standing::Member } else { Standing::Behind })
+            let has_entered = own.standing == Standing::Member && is_current(own);
+            let standing = if has_entered { Standing::Member } else { Standing::Behind };
+            (own.standing != Standing::Unknown).then_some(standing)
         });
         merged.entered.extend((replica.standing == Some(Standing::Member)).then_some(replica.id));
         let mut since: Vec<u64> =
@@ -60,8 +62,8 @@ fn confirmed_ids<'a>(lists: impl Iterator<Item = &'a Vec<u16>>, f: usize) -> Vec
 
 /// Compares the parts of a change on which honest replicas always agree.
 fn is_same_proposal(one: &ChangeStatus, other: &ChangeStatus) -> bool {
-    fn keys(learner: &LearnerStatus) -> [&String; 3] {
-        [&learner.consensus_key, &learner.link_key, &learner.code]
+    fn keys(learner: &LearnerStatus) -> (PublicKey, PublicKey, &String) {
+        (learner.consensus_key, learner.link_key, &learner.code)
     }
     (&one.mode, &one.leave, one.needed, one.expires_us)
         == (&other.mode, &other.leave, other.needed, other.expires_us)

@@ -2,6 +2,7 @@
 //! exit codes, directories, identities and connections.
 
 // Output and exit codes.
+pub(crate) mod command_advice;
 pub mod failure;
 pub mod output;
 pub mod program_name;

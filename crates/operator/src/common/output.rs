@@ -1,5 +1,6 @@
 //! Prints results to stdout as text or JSON, and notes to stderr.
 
+use crate::common::command_advice::with_commands;
 use crate::common::failure::Failure;
 use crate::common::program_name::with_program_name;
 use clap::ValueEnum;
@@ -99,6 +100,7 @@ pub fn redirect_notes(handler: Option<NoteHandler>) {
 /// Prints a message to stderr. The wait is bounded, so that a full pipe cannot stop the program
 /// from continuing or exiting.
 pub fn note(text: &str) {
+    let text = &with_commands(text);
     if let Some(handler) = &*NOTE_HANDLER.lock().unwrap_or_else(PoisonError::into_inner) {
         return handler(text);
     }

@@ -1,12 +1,13 @@
 //! Puts the running program's name into messages.
 //!
-//! Hints such as "run `outvote doctor`" come from many crates, and some arrive from other replicas
+//! Hints such as "run `outvote doctor`" come from the commands, and some arrive from other replicas
 //! over the network. A user's program has the same operator commands under its own name, so the
 //! name is replaced at the point where a message is printed.
 //!
-//! A user's program prints the errors of clients itself, and sends HTTP errors to others. Those
-//! messages therefore name no program, as in "run the operator command `doctor`".
+//! A replica sends HTTP errors to others, so they name no program, as in "run the operator command
+//! `doctor`".
 
+use crate::common::command_advice::with_commands;
 use std::borrow::Cow;
 use std::sync::OnceLock;
 
@@ -61,7 +62,7 @@ pub fn with_program_name(text: &str) -> Cow<'_, str> {
 
 /// Turns "the operator command `doctor`" in a library's error into a command that can be copied.
 pub(crate) fn with_whole_commands(error: &str) -> String {
-    error.replace("the operator command `", &format!("`{} ", get()))
+    with_commands(error).replace("the operator command `", &format!("`{} ", get()))
 }
 
 /// Replaces `outvote` with `name` wherever it starts an operator command.

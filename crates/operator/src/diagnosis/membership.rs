@@ -112,10 +112,10 @@ pub(crate) fn describe_change(change: &ChangeStatus, report: &ClusterStatus) -> 
         let owner = if name.is_empty() { String::new() } else { format!("{name}'s machine at ") };
         format!("{owner}{} joins (code {})", escape(&new.address), escape(&new.code))
     }));
-    if change.mode != report.mode.name() {
-        parts.push(format!("the mode becomes {}", escape(&change.mode)));
+    if change.mode != report.mode {
+        parts.push(format!("the mode becomes {}", change.mode.name()));
     }
-    let (id, approvers) = (short(&change.id), among(&change.approved_by));
+    let (id, approvers) = (short(&change.id.to_hex()), among(&change.approved_by));
     let reason = Obstacle::of(change).map(|obstacle| match change.copied_percent {
         percent @ 1..100 if obstacle.reason.ends_with("copying the state") => {
             format!("{} ({percent} %)", obstacle.reason)

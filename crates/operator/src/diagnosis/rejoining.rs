@@ -40,5 +40,6 @@ pub(crate) fn record_proposal(home: &Path, change: &Change) {
 pub(crate) fn is_requested_by_copy(home: &Path, change: &ChangeStatus, me: u16) -> bool {
     rejoining_member(&change.leave, change.come.len(), &change.approved_by) == Some(me)
         && change.approved_by == [me]
-        && !text_file::read_small(&home.join(ReplicaFile::OwnReplacement)).is_ok_and(|id| id == change.id)
+        && !text_file::read_small(&home.join(ReplicaFile::OwnReplacement))
+            .is_ok_and(|id| id == change.id.to_hex())
 }

@@ -2,6 +2,7 @@
 //! slow or stalled reader never blocks the replica. Lines that overflow the queue are dropped and
 //! counted.
 
+use crate::common::command_advice::with_commands;
 use crate::common::program_name::with_program_name;
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -55,7 +56,8 @@ fn write_all(waiting: &Receiver<Job>, lost: &AtomicU64, is_writing: &AtomicBool)
         match job {
             Job::Line(line) => {
                 is_writing.store(true, Ordering::Relaxed);
-                let _ = out.write_all(with_program_name(&String::from_utf8_lossy(&line)).as_bytes());
+                let line = with_commands(&String::from_utf8_lossy(&line));
+                let _ = out.write_all(with_program_name(&line).as_bytes());
                 let count = lost.swap(0, Ordering::Relaxed);
                 if count > 0 {
                     let _ = writeln!(

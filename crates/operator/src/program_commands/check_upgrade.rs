@@ -1,5 +1,6 @@
 //! `check-upgrade`: tells whether a replica would accept this program.
 
+use crate::common::command_advice::with_commands;
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
 use crate::common::output::{Output, line, note};
@@ -33,7 +34,7 @@ impl CheckUpgrade {
         {
             if output == Output::Json {
                 line(
-                    &json!({"compatible": false, "problems": [error.to_string()], "warnings": []})
+                    &json!({"compatible": false, "problems": [with_commands(&error.to_string())], "warnings": []})
                         .to_string(),
                 )?;
             }

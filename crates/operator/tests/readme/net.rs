@@ -89,7 +89,7 @@ pub(crate) async fn write(user: &Client, note: &str) -> bool {
     match user.execute(note.to_owned().to_bytes().unwrap()).await {
         Ok(executed) => matches!(executed.answer, Answer::Done(_)),
         // Too few replicas store the result of a block that the others have copied.
-        Err(outvote::client::ExecuteError::Client(ClientError::Contradicted { .. })) => false,
+        Err(outvote::client::untyped::ExecuteError::Client(ClientError::Contradicted { .. })) => false,
         Err(error) => panic!("{error}"),
     }
 }

@@ -77,7 +77,7 @@ impl Cluster {
     pub async fn has_lied(&self, id: ReplicaId, lie: Lie) -> bool {
         let Some(replica) = self.handle(id) else { return false };
         let first_lie = async {
-            while replica.lies_told(lie.name()) == 0 {
+            while replica.demo().lies_told(lie.name()) == 0 {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
         };

@@ -59,7 +59,7 @@ impl Cluster {
             let Some(running) = &replica.running else { continue };
             let others =
                 self.replicas.iter().enumerate().filter(|(other, _)| side_of(*other) != side_of(index));
-            running.handle().cut_off(others.map(|(_, other)| other.key).collect());
+            running.handle().demo().cut_off(others.map(|(_, other)| other.key).collect());
         }
     }
 

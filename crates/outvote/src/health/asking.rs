@@ -41,7 +41,7 @@ async fn survey(client: &Client, committee: &Committee) -> Result<Survey, Client
     let mut responses = Vec::new();
     for response in asked {
         let response = response.await.ok().flatten();
-        responses.push(response.filter(|(status, _)| status.cluster == committee.cluster_id().to_hex()));
+        responses.push(response.filter(|(status, _)| status.cluster == committee.cluster_id()));
     }
     let readings: Vec<_> = responses.iter().map(|response| Some(response.as_ref()?.1)).collect();
     let comparison = compare(&readings, quorum.f());
@@ -87,8 +87,8 @@ async fn ask(client: Client, id: ReplicaId) -> Option<Response> {
 
 /// Reads what a replica says about itself, unless it is no member.
 fn read(status: &Status, committee: &Committee) -> Option<Observation> {
-    let is_behind = status.standing != Some(Standing::Member) || status.epoch != committee.epoch.0;
-    let is_joining = status.standing == Some(Standing::Newcomer);
+    let is_behind = status.standing != Standing::Member || status.epoch != committee.epoch.0;
+    let is_joining = status.standing == Standing::Newcomer;
     let own = status.replicas.get(usize::from(status.me)).cloned();
     Some(Observation {
         reach: Reach::Responds,

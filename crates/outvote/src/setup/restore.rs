@@ -122,10 +122,10 @@ fn plan(restoration: &mut Restoration, dir: &NodeDir) -> Result<Vec<Step>, Setup
         Some(Reason::OtherProgram) => "the backup belongs to another application. Use that application",
         Some(Reason::HasData) => "its replica still has its data. Start that replica instead",
         Some(Reason::OnlyCopyLost | Reason::NobodyToRejoin) => {
-            "its cluster has no other replica to rejoin. Start a successor cluster with the operator command \
-             `restore --successor`"
+            "its cluster has no other replica to rejoin. Start a successor cluster, as docs/recovery.md \
+             describes"
         }
-        _ => "it is switching to a successor cluster. Finish that with the operator command `restore`",
+        _ => "it is switching to a successor cluster. Finish that switch with the program that began it",
     };
     Err(SetupError::Refused(format!("{} was not restored, because {explanation}", dir.root().display())))
 }

@@ -139,7 +139,7 @@ impl RestoreSource {
         let (address, http, name) = self.address()?;
         let address = moved.map_or(address, String::from);
         if address.is_empty() {
-            let remedy = "Pass it with --address HOST:PORT, or with `Restore::address` in a program";
+            let remedy = "Pass it to `Restore::address`";
             return Err(SetupError::Refused(format!("this backup records no address. {remedy}")));
         }
         if files::exists(&self.home.consensus_key())?

@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Advice for error messages: how to bring all replicas to the same block.
-const SYNC_ADVICE: &str = "Start the cluster with `outvote start --force`, wait until `outvote status` shows all \
-                     replicas at the same block, stop the leader last, and sign again";
+const SYNC_ADVICE: &str = "Start the cluster despite the snapshot, wait until all replicas are at the \
+                     same block, stop the leader last, and sign again";
 
 /// One member's two signatures for a snapshot. The first certifies the state in which its replica
 /// stopped. The second authorises the holder of the successor key to name the cluster that
@@ -140,7 +140,7 @@ pub(super) fn signed_head(
     let (signed, needed) = (counted.len(), keyring.quorum().quorum());
     if signed < needed {
         let advice = match problems.is_empty() {
-            true => "Ask more members to run `outvote snapshot sign`".into(),
+            true => "Ask more members to sign the snapshot".into(),
             false => format!("These signatures are invalid: {}. {SYNC_ADVICE}", problems.join("; ")),
         };
         let message = format!("only {signed} of the {needed} required members have signed. {advice}");

@@ -100,7 +100,7 @@ impl Members {
             let message = match self.quorum.n() {
                 1 => {
                     "the cluster's only replica has lost its voting state, and perhaps its latest blocks; continue from \
-                     its remaining data or from the latest backup with the operator command `restore --successor`"
+                     its remaining data or from the latest backup in a successor cluster (docs/recovery.md)"
                 }
                 _ => {
                     "too few of these replicas can sign, because some have lost their voting state; pass the \
@@ -156,7 +156,7 @@ fn check_replicas(all: &[StoppedReplica]) -> Result<Quorum, SnapshotError> {
         return Ok(quorum);
     }
     Err(refused(format!(
-        "only {} of the {} replica directories were given, but {needed} replicas must sign; pass the other directories too. If they are on other machines, start with `outvote snapshot request`",
+        "only {} of the {} replica directories were given, but {needed} replicas must sign; pass the other directories too. If they are on other machines, ask their owners to sign the snapshot there",
         all.len(),
         quorum.n()
     )))
@@ -195,7 +195,7 @@ fn refused(message: impl Into<String>) -> SnapshotError {
 
 fn out_of_sync_error(details: &str) -> SnapshotError {
     SnapshotError::NotLevel(format!(
-        "the replicas did not stop at the same block: {details}. Start the cluster, wait until `outvote status` shows all of them at the same \
+        "the replicas did not stop at the same block: {details}. Start the cluster, wait until their status shows all of them at the same \
          block, stop it, and save again"
     ))
 }

@@ -44,7 +44,7 @@ impl SnapshotWriter {
         let key = key_of(path);
         if !key.exists() {
             return Err(SnapshotError::Refused(format!(
-                "{} does not exist; save the snapshot under the file name that you passed to `outvote snapshot request`",
+                "{} does not exist; save the snapshot under the file name for which you requested the signatures",
                 key.display()
             )));
         }

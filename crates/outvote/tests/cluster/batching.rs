@@ -2,7 +2,8 @@
 
 use crate::support::{count_of, leader, until};
 use outvote::application::Logic;
-use outvote::client::{ClientBuilder, ClientConfig, ClientError, ExecuteError, Executed, Execution, Outcome};
+use outvote::client::untyped::{ExecuteError, Executed, Execution, Outcome};
+use outvote::client::{ClientBuilder, ClientConfig, ClientError};
 use outvote::committee::ReplicaId;
 use outvote::protocol::Nonce;
 use outvote::{Answer, Application, Client, Cluster, Context, KeyPair, StateReader, StateWriter};

@@ -3,7 +3,7 @@
 #![allow(clippy::print_stdout, reason = "a program that is killed has no other way to tell")]
 
 use crate::support::Counter;
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote::prelude::{Context, Logic, StateReader, StateWriter};
 use outvote::replica::{Settings, Status};
 use outvote::{Answer, Application, Client, Embedded, Node};
@@ -104,7 +104,7 @@ async fn a_directory_can_be_open_only_once_and_holds_a_cluster_of_one() {
     let second = Embedded::open(&place, Counter::default()).await.unwrap_err();
     assert!(second.to_string().contains("is already in use"), "{second}");
     let report = counter.handle().report();
-    assert_eq!((report.mode, report.n, report.f, report.quorum), ("federated", 1, 0, 1));
+    assert_eq!((report.mode, report.n, report.f, report.quorum), (outvote::Mode::Federated, 1, 0, 1));
     counter.stop().await;
     fs::write(folder.path().join("letter"), "dear Ada").unwrap();
     let strangers = Embedded::open(folder.path(), Counter::default()).await.unwrap_err().to_string();

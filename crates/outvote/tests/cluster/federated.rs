@@ -1,7 +1,8 @@
 //! Tests crash-tolerant ("federated") mode, in which a majority decides, with one or more replicas.
 
 use crate::support::{Counter, assert_counts, count_up, final_count, own, submit, until, until_caught_up};
-use outvote::client::{ClientConfig, Outcome};
+use outvote::client::ClientConfig;
+use outvote::client::untyped::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::protocol::Nonce;
 use outvote::testing::ClusterBuilder;
@@ -35,7 +36,7 @@ async fn from_one_to_seven_replicas_a_majority_decides() {
         }
         let report = cluster.report(ReplicaId(0)).expect("running");
         let reported = (report.mode, report.n, report.f, report.quorum);
-        assert_eq!(reported, ("federated", n, 0, n - away), "nobody is outvoted here");
+        assert_eq!(reported, (outvote::Mode::Federated, n, 0, n - away), "nobody is outvoted here");
         cluster.stop().await;
     }
 }

@@ -18,7 +18,7 @@ async fn lie(lie: Lie) {
         let client = cluster.client().await.expect("connected");
         assert_eq!(count_up(&client).await, 1);
         let liar = ReplicaId((leader(&cluster).0 + step) % 4);
-        assert_eq!(cluster.handle(liar).expect("running").lies_told(lie.name()), 0);
+        assert_eq!(cluster.handle(liar).expect("running").demo().lies_told(lie.name()), 0);
         cluster.start_lying(liar, lie).expect("a demo cluster");
         for expected in 2..=6 {
             let counted = tokio::time::timeout(PATIENCE, count_up(&client)).await;

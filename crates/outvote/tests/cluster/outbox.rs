@@ -2,7 +2,8 @@
 
 use crate::support::{PATIENCE, count_of, settled, until};
 use outvote::application::Logic;
-use outvote::client::{Outbox, OutboxError, OutboxEvent, Outcome};
+use outvote::client::untyped::Outcome;
+use outvote::client::{Outbox, OutboxError, OutboxEvent};
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Nonce, Operation};
 use outvote::{Answer, Application, Client, Cluster, Context, KeyPair, StateReader, StateWriter};

@@ -2,7 +2,8 @@
 
 use crate::support::{Counter, count_up, error_of, final_count, settled};
 use outvote::application::Logic;
-use outvote::client::{ClientError, Outcome};
+use outvote::client::ClientError;
+use outvote::client::untyped::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::keys::SessionKey;
 use outvote::protocol::Sequence;

@@ -3,7 +3,7 @@
 
 use crate::support::{Counter, assert_counts, count_up, own, settled, until, until_caught_up};
 use outvote::application::Logic;
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Operation};
 use outvote::{Answer, Application, Cluster, Context, StateReader, StateWriter};

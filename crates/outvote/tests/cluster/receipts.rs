@@ -1,7 +1,7 @@
 //! Receipts from a live cluster, verified without one.
 
 use crate::support::{Counter, count_of, settled, submit};
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote::protocol::ResultKind;
 use outvote::{Cluster, Receipt};
 

@@ -24,7 +24,7 @@ async fn three(folder: &Path) -> Arc<KeyPair> {
     let client = client_of(&counter, Arc::clone(&keys)).await;
     let finished = client.start_signed(first_request(&counter, &keys)).finished().await;
     let finished = crate::support::settled(&client, finished.unwrap()).await;
-    assert!(matches!(finished.outcome, outvote::client::Outcome::Committed(_)), "{finished:?}");
+    assert!(matches!(finished.outcome, outvote::client::untyped::Outcome::Committed(_)), "{finished:?}");
     counter.stop().await;
     keys
 }

@@ -4,7 +4,7 @@ use crate::support::{
     Counter, PATIENCE, assert_counts, count_up, leader, own, settled, submit, until, until_caught_up,
 };
 use crate::wire::{connect_to, receive, say};
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Sequence};
 use outvote::testing::ClusterBuilder;

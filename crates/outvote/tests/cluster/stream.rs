@@ -2,7 +2,7 @@
 
 use crate::restarts::request;
 use crate::support::{BIG_BYTES, Counter, count_up, settled, submit};
-use outvote::client::{Outcome, Submission};
+use outvote::client::untyped::{Outcome, Submission};
 use outvote::keys::SessionKey;
 use outvote::protocol::{ResultKind, Sequence};
 use outvote::{Answer, Client, Cluster, KeyPair};

@@ -1,7 +1,8 @@
 //! Applications and helpers that the tests share.
 
 use outvote::application::Logic;
-use outvote::client::{ClientError, Outcome, SubmitResult};
+use outvote::client::ClientError;
+use outvote::client::untyped::{Outcome, SubmitResult};
 use outvote::committee::ReplicaId;
 use outvote::{Answer, Application, Client, Cluster, Context, StateReader, StateWriter};
 use outvote_testkit::{raise_open_file_limit, until_async};

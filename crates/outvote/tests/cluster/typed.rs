@@ -2,7 +2,8 @@
 
 use crate::support::{PATIENCE, until};
 use futures_util::{StreamExt, TryStreamExt, future::join_all};
-use outvote::client::{Event, Outcome, Subscription, SubscriptionError};
+use outvote::client::untyped::Outcome;
+use outvote::client::{Event, Subscription, SubscriptionError};
 use outvote::codec::Codec;
 use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;

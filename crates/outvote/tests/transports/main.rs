@@ -7,6 +7,8 @@
 mod blob_app;
 mod peers;
 
+mod absence;
+mod embedding;
 mod faults;
 mod in_memory;
 mod moving;

@@ -44,7 +44,7 @@ const WEBSOCKET_GUID: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 /// The reason for refusing a non-member when all places for non-members are taken.
 pub(crate) const FULL: &str = "this relay has too many connections";
 const OTHER_SESSION: &str = "the login is not signed for this TLS session; if a proxy ends TLS in front of the \
-     relay, its replica must be started with --behind-proxy";
+     relay, its replica must be set up to run behind a proxy";
 
 /// A relay for the endpoints of one cluster. It is cheap to clone.
 #[derive(Clone, Debug)]

@@ -26,9 +26,8 @@ thread_local! {
     static STARTED: RefCell<Vec<(PublicKey, Vec<SocketAddr>)>> = RefCell::default();
 }
 
-/// All tests share one process, so its memory use must not restart their endpoints.
 pub(crate) fn settings() -> Settings {
-    Settings::new(SocketAddr::from(([127, 0, 0, 1], 0)), CLUSTER).memory_growth_max(u64::MAX)
+    Settings::new(SocketAddr::from(([127, 0, 0, 1], 0)), CLUSTER)
 }
 
 /// Each test has its own keys, because the clients of all tests share one endpoint.

@@ -59,4 +59,5 @@ async fn an_endpoint_bans_the_relay_that_invents_senders_and_keeps_the_other() {
         }
     };
     within(PATIENCE, moved).await.unwrap();
+    assert!(!tracing::dispatcher::has_been_set(), "a subscriber switches off the fallback to `log`");
 }

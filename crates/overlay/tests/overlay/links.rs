@@ -59,7 +59,7 @@ async fn a_member_introduces_two_endpoints_that_know_only_its_address() {
 async fn a_member_without_any_route_says_how_to_get_one() {
     let (a, _) = with_clients().await;
     let error = until(|| a.sender.states()[1].last_error.clone()).await;
-    assert!(error.contains("--relays") && error.contains("mdns"), "{error}");
+    assert!(error.contains("`relays`") && error.contains("mdns"), "{error}");
 }
 
 #[tokio::test]

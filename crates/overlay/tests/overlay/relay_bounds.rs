@@ -252,20 +252,3 @@ async fn a_relayed_stranger_downloads_and_uploads_but_holds_at_most_a_mebibyte()
     let (uploaded, downloaded) = within(PATIENCE, async { tokio::join!(serve, copy) }).await.unwrap();
     assert!(downloaded == history && uploaded == upload);
 }
-
-#[cfg(target_os = "linux")]
-#[tokio::test]
-async fn an_endpoint_with_a_relay_restarts_when_memory_grows() {
-    let server = Server::start_plain().await;
-    let settings = settings().relays(std::slice::from_ref(&server.url)).unwrap().memory_growth_max(4 << 20);
-    let member = Endpoint::for_replica(&key_pair(1), settings);
-    let (first, mut ballast) = (member.bind().await.unwrap(), Vec::new());
-    // The new endpoint gets another port.
-    let grow = async {
-        while member.bind().await.unwrap() == first {
-            ballast.push(std::hint::black_box(vec![1u8; 1 << 20]));
-            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-        }
-    };
-    within(PATIENCE, grow).await.unwrap();
-}

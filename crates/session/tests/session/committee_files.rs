@@ -90,7 +90,7 @@ fn too_few_members_are_rejected_with_the_required_number() {
     for n in 0..4 {
         let said =
             CommitteeFile::create(entries(n), [0; 32], false, Parameters::default()).unwrap_err().to_string();
-        assert!(said.contains("at least 4") && said.contains("--mode federated"), "{said}");
+        assert!(said.contains("at least 4") && said.contains("Mode::Federated"), "{said}");
     }
     let cut = text().rsplit_once("[[member]]").unwrap().0.to_owned();
     assert!(refusal(&cut).contains("at least 4"));
@@ -135,7 +135,7 @@ fn any_change_to_data_that_the_cluster_id_covers_is_detected() {
         .replace(&key(11).public_key().to_hex(), &key(10).public_key().to_hex())
         .replace("swap", &key(11).public_key().to_hex());
     assert!(matches!(CommitteeFile::parse(&swapped), Err(CommitteeFileError::OtherCluster { .. })));
-    assert!(refusal(&swapped).contains("`outvote committee set-mode`, `add`, `remove` or `replace`"));
+    assert!(refusal(&swapped).contains("propose a membership change"));
 }
 
 // Faults: F-M14, F-O16
@@ -184,7 +184,7 @@ fn an_edited_mode_is_reported_with_the_original_mode() {
     let says = |from: &str, to: &str, text: String| {
         let said = refusal(&text.replace(from, to));
         let named = format!("line 3: `mode` is \"{to}\", but this cluster was created as \"{from}\"");
-        assert!(said.contains(&named) && said.contains("`outvote committee set-mode`"), "{said}");
+        assert!(said.contains(&named) && said.contains("propose a membership change"), "{said}");
     };
     says("byzantine", "federated", text());
     // Of three no byzantine cluster can be: that is not what is wrong here.

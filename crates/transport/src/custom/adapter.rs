@@ -1,7 +1,7 @@
 //! Presents an application's [`Transport`] as an [`Overlay`].
 
-use super::Transport;
 use super::watched::{TIMING, local_pair, watch};
+use super::{Absences, Transport};
 use crate::accept::ACCEPT_PAUSE;
 use crate::failure_log::FailureLog;
 use crate::overlay::{IncomingStream, Overlay, OverlayFuture, OverlayStream, Path, RelayState};
@@ -40,6 +40,7 @@ pub(crate) struct Adapter {
     transport: Arc<dyn AnyTransport>,
     /// A replica's link key. Streams to it stay in memory, because few peers can dial themselves.
     own: Option<PublicKey>,
+    pub(crate) absences: Absences,
     accepted: mpsc::Sender<IncomingStream>,
     waiting: Mutex<mpsc::Receiver<IncomingStream>>,
 }
@@ -57,7 +58,7 @@ impl Adapter {
 
     fn with(transport: Arc<dyn AnyTransport>, own: Option<PublicKey>) -> Self {
         let (accepted, waiting) = mpsc::channel(WAITING_MAX);
-        Self { transport, own, accepted, waiting: waiting.into() }
+        Self { transport, own, absences: Absences::default(), accepted, waiting: waiting.into() }
     }
 
     /// Accepts streams for ever. The listener cannot do this itself, because it cancels its calls.
@@ -65,8 +66,14 @@ impl Adapter {
         let failures = FailureLog::default();
         loop {
             match without_panic(self.transport.accept_any()).await {
-                // Sending cannot fail, because this adapter owns the receiver.
-                Ok(stream) => drop(self.accepted.send(stream).await),
+                Ok(stream) => {
+                    // A peer in another epoch connects only as a client, which proves no key.
+                    if let Some(key) = &stream.key {
+                        self.absences.on_present(key);
+                    }
+                    // Sending cannot fail, because this adapter owns the receiver.
+                    drop(self.accepted.send(stream).await);
+                }
                 Err(error) => {
                     if failures.count(Instant::now(), &error.to_string().into()) {
                         tracing::warn!(%error, "the application's transport cannot accept streams");

@@ -43,7 +43,7 @@ fn fewer_than_four_members_are_rejected_with_the_mode_that_supports_them() {
         let error = Quorum::of(Mode::Byzantine, n).unwrap_err();
         assert_eq!(error, QuorumError::TooFew(n));
         let text = error.to_string();
-        assert!(text.contains("at least 4") && text.contains("--mode federated"), "{text}");
+        assert!(text.contains("at least 4") && text.contains("Mode::Federated"), "{text}");
     }
     for mode in [Mode::Byzantine, Mode::Federated] {
         assert_eq!(Quorum::of(mode, MAX_REPLICAS + 1), Err(QuorumError::TooMany(MAX_REPLICAS + 1)));

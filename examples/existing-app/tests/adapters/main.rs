@@ -21,7 +21,7 @@ use std::time::Duration;
 use tcp::{MARKER, TcpTransport};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Mutex, mpsc};
+use tokio::sync::{Mutex, mpsc, watch};
 
 const TOTAL: Table<(), u64> = Table::new("total");
 
@@ -53,9 +53,9 @@ impl StateMachine for Sum {
     }
 }
 
-/// Starts the swarm of peer `number`, which counts from 1 and dials all earlier peers. Its
-/// connections stay inside this process.
-fn start_swarm(number: u8) -> Libp2pTransport {
+/// Starts the swarm of peer `number`, which dials the peers from `first` up to itself. Its friends
+/// are the five peers from `first` on, and its connections stay inside this process.
+fn start_swarm(first: u8, number: u8) -> Libp2pTransport {
     let key = Keypair::ed25519_from_bytes([number; 32]).unwrap();
     let connections = MemoryTransport::default()
         .upgrade(Version::V1)
@@ -63,12 +63,13 @@ fn start_swarm(number: u8) -> Libp2pTransport {
         .multiplex(libp2p_yamux::Config::default())
         .boxed();
     let streams = libp2p_stream::Behaviour::new();
-    let transport = Libp2pTransport::new(streams.new_control()).unwrap();
+    let friends = (first..first + 5).map(|friend| link_key(friend).public_key()).collect();
+    let transport = Libp2pTransport::new(streams.new_control(), watch::channel(friends).1).unwrap();
     let config = Config::with_tokio_executor().with_idle_connection_timeout(Duration::from_secs(600));
     let mut swarm = Swarm::new(connections, streams, key.public().to_peer_id(), config);
     let address = |peer: u8| libp2p_core::Multiaddr::from(Protocol::Memory(peer.into()));
     swarm.listen_on(address(number)).unwrap();
-    (1..number).for_each(|peer| swarm.dial(address(peer)).unwrap());
+    (first..number).for_each(|peer| swarm.dial(address(peer)).unwrap());
     tokio::spawn(swarm.for_each(|_| async {}));
     transport
 }
@@ -128,7 +129,29 @@ async fn commit_with_and_without_the_leader(root: &Path, mut transports: Vec<imp
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn four_replicas_on_libp2p_streams_commit_and_survive_the_loss_of_their_leader() {
     let root = tempfile::tempdir().unwrap();
-    commit_with_and_without_the_leader(root.path(), (1..=5).map(start_swarm).collect()).await;
+    commit_with_and_without_the_leader(root.path(), (1..=5).map(|number| start_swarm(1, number)).collect())
+        .await;
+}
+
+#[tokio::test]
+async fn the_libp2p_adapter_closes_a_strangers_stream_and_names_a_friend() {
+    let [ada, ben, stranger] = [11, 12, 16].map(|number| start_swarm(11, number));
+    let accepting = tokio::spawn(async move { ada.accept().await.unwrap() });
+    let open = async |transport: &Libp2pTransport| loop {
+        // The swarms connect in the background.
+        match transport.open(link_key(11).public_key()).await {
+            Ok(stream) => break stream,
+            Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
+        }
+    };
+    let visits = async {
+        assert!(open(&stranger).await.read_u8().await.is_err());
+        assert!(!accepting.is_finished());
+        let _stream = open(&ben).await;
+        accepting.await.unwrap().1
+    };
+    let admitted = tokio::time::timeout(Duration::from_secs(30), visits).await.unwrap();
+    assert_eq!(admitted, Some(link_key(12).public_key()));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

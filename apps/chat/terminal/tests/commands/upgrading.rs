@@ -1,7 +1,7 @@
 //! A chat whose rules version is behind, because one of its replicas is offline.
 
 use crate::PROGRAM;
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::{Client, Cluster};
 use outvote_chat::{Access, Chat, ChatOperation, Content, NEWEST_RULES, routes};

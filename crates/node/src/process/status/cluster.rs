@@ -4,11 +4,12 @@ use super::{
     BlobCounts, ChangeStatus, DiskStatus, EvidenceStatus, ExecutionStatus, Forgery, ForkStatus,
     FormerEvidence, LogicStatus, PushStatus, ReplicaStatus, RulesStatus, Standing, UsedUpBudget, tolerant,
 };
-use crate::process::Report;
+use outvote_session::CommitteeFile;
+use outvote_types::{Digest, Mode, ReplicaId};
 use serde::{Deserialize, Serialize};
 
-/// Everything that one replica reports about itself and its cluster. It adds this replica's
-/// own services and resources to its [`Report`].
+/// Everything that one replica reports about itself and its cluster. The fields up to
+/// `evidence` concern consensus and membership, and the others its own services and resources.
 ///
 /// [`NodeHandle::status`](crate::NodeHandle::status) returns the status of your own replica, and
 /// [`Status::from_json`] reads that of another. A status is not proven, so a liar can claim
@@ -19,10 +20,10 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 #[non_exhaustive]
 pub struct Status {
-    /// The cluster's ID in hexadecimal.
-    pub cluster: String,
-    /// The fault tolerance mode: `byzantine` or `federated`.
-    pub mode: String,
+    /// The cluster's ID.
+    pub cluster: Digest,
+    /// The fault tolerance mode.
+    pub mode: Mode,
     /// True in a demo cluster, whose replicas can be made to lie.
     pub demo: bool,
     /// The number of replicas in the committee.
@@ -33,13 +34,13 @@ pub struct Status {
     pub quorum: usize,
     /// The current epoch, which increases with each membership change.
     pub epoch: u64,
-    /// The committee's configuration digest in hexadecimal. Operators can compare it, for example
-    /// by telephone, to confirm that they have the same committee.
-    pub committee: String,
+    /// The committee's configuration digest. Operators can compare it, for example by telephone,
+    /// to confirm that they have the same committee.
+    pub committee: Digest,
     /// The ID of the reporting replica, or 65535 if it is not a member.
     pub me: u16,
-    /// The reporting replica's role, or `None` if it is not reported.
-    pub standing: Option<Standing>,
+    /// The reporting replica's role.
+    pub standing: Standing,
     /// The members that are known to have entered this epoch.
     pub entered: Vec<u16>,
     /// The pending membership changes.
@@ -106,32 +107,6 @@ pub struct Status {
     pub oldest_block: Option<u64>,
 }
 
-impl From<Report> for Status {
-    fn from(report: Report) -> Self {
-        Self {
-            cluster: report.cluster,
-            mode: report.mode.into(),
-            demo: report.demo,
-            n: report.n,
-            f: report.f,
-            quorum: report.quorum,
-            epoch: report.epoch,
-            committee: report.committee,
-            me: report.me,
-            standing: Some(Standing::from_name(report.standing)),
-            entered: report.entered,
-            changes: report.changes,
-            forks: report.forks,
-            now_us: report.now_us,
-            clocks_agree: report.clocks_agree,
-            dated_us: report.dated_us,
-            replicas: report.replicas,
-            evidence: report.evidence,
-            ..Self::default()
-        }
-    }
-}
-
 impl Status {
     /// Reads the response to `Client::inspect(replica, "status")`, or the body of `/status`.
     /// Returns `None` unless the text is a JSON object.
@@ -141,6 +116,48 @@ impl Status {
     #[must_use]
     pub fn from_json(json: impl AsRef<str>) -> Option<Self> {
         tolerant::object(serde_json::from_str(json.as_ref()).ok()?)
+    }
+
+    /// Returns the status of a replica that has not yet heard from any peer.
+    pub(crate) fn initial(file: &CommitteeFile, me: ReplicaId) -> Self {
+        let committee = &file.committee;
+        let quorum = committee.quorum().ok();
+        let members = file.addresses.iter().zip(&file.http).zip(0u16..);
+        let replicas = members.map(|((address, http), id)| ReplicaStatus {
+            id,
+            pid: if id == me.0 { std::process::id() } else { 0 },
+            address: address.clone(),
+            http: http.clone(),
+            behaviour: if id == me.0 { "honest".into() } else { String::new() },
+            ..ReplicaStatus::default()
+        });
+        Self {
+            cluster: committee.cluster_id(),
+            mode: committee.mode,
+            demo: committee.demo,
+            n: committee.members.len(),
+            f: quorum.map_or(0, outvote_types::Quorum::f),
+            quorum: quorum.map_or(0, outvote_types::Quorum::quorum),
+            epoch: committee.epoch.0,
+            committee: committee.config_digest(),
+            me: me.0,
+            standing: Standing::Member,
+            clocks_agree: true,
+            replicas: replicas.collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Updates one replica's entry, and returns true if the entry changed.
+    pub(crate) fn change_entry(
+        &mut self,
+        replica: ReplicaId,
+        change: impl FnOnce(&mut ReplicaStatus),
+    ) -> bool {
+        let Some(entry) = self.replicas.get_mut(replica.index()) else { return false };
+        let before = entry.clone();
+        change(entry);
+        before != *entry
     }
 }
 

@@ -1,11 +1,12 @@
 //! The entries of a status that describe the membership and its changes.
 
 use super::tolerant;
-use outvote_membership::{ChangeReport, ForkReport, LearnerReport};
+use outvote_membership::{ChangeReport, ForkReport, LearnerReport, Role};
+use outvote_types::{Digest, Mode, PublicKey};
 use serde::{Deserialize, Serialize};
 
 /// A replica's relation to the current committee.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Standing {
@@ -18,18 +19,18 @@ pub enum Standing {
     /// A replica that is no longer a member.
     Former,
     /// A role that this release does not know.
+    #[default]
     #[serde(other)]
     Unknown,
 }
 
 impl Standing {
-    pub(super) fn from_name(name: &str) -> Self {
-        match name {
-            "member" => Self::Member,
-            "behind" => Self::Behind,
-            "newcomer" => Self::Newcomer,
-            "former" => Self::Former,
-            _ => Self::Unknown,
+    pub(crate) const fn of(role: Role) -> Self {
+        match role {
+            Role::Member => Self::Member,
+            Role::Behind => Self::Behind,
+            Role::Newcomer => Self::Newcomer,
+            Role::Former => Self::Former,
         }
     }
 }
@@ -39,10 +40,10 @@ impl Standing {
 #[serde(default)]
 #[non_exhaustive]
 pub struct ChangeStatus {
-    /// The change's ID in hexadecimal.
-    pub id: String,
+    /// The change's ID.
+    pub id: Digest,
     /// The fault tolerance mode after the change.
-    pub mode: String,
+    pub mode: Mode,
     /// The members that leave.
     pub leave: Vec<u16>,
     /// The machines that join.
@@ -70,7 +71,7 @@ impl From<ChangeReport> for ChangeStatus {
     fn from(report: ChangeReport) -> Self {
         Self {
             id: report.id,
-            mode: report.mode.into(),
+            mode: report.mode,
             leave: report.leave,
             come: report.come.into_iter().map(Into::into).collect(),
             approved_by: report.approved_by,
@@ -89,10 +90,10 @@ impl From<ChangeReport> for ChangeStatus {
 #[serde(default)]
 #[non_exhaustive]
 pub struct LearnerStatus {
-    /// The key with which the machine will vote, in hexadecimal.
-    pub consensus_key: String,
-    /// The key that authenticates the machine's connections, in hexadecimal.
-    pub link_key: String,
+    /// The key with which the machine will vote.
+    pub consensus_key: PublicKey,
+    /// The key that authenticates the machine's connections.
+    pub link_key: PublicKey,
     /// A twelve-character fingerprint of both keys, which the machine's owner can read aloud for
     /// comparison.
     pub code: String,

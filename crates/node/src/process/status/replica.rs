@@ -1,6 +1,6 @@
 //! The entries of a status that describe single replicas and their proven lies.
 
-use outvote_types::{Epoch, ReplicaId, Sequence};
+use outvote_types::{Digest, Epoch, PublicKey, ReplicaId, Sequence};
 use serde::{Deserialize, Serialize};
 
 /// The status of one replica.
@@ -71,8 +71,8 @@ pub struct ReplicaStatus {
 #[serde(default)]
 #[non_exhaustive]
 pub struct EvidenceStatus {
-    /// The proof's ID in hexadecimal.
-    pub id: String,
+    /// The proof's ID.
+    pub id: Digest,
     /// The current number of the accused replica. Inside a proof from an earlier epoch, it may
     /// have a different number.
     pub accused: u16,
@@ -91,12 +91,12 @@ pub struct EvidenceStatus {
 #[serde(default)]
 #[non_exhaustive]
 pub struct FormerEvidence {
-    /// The proof's ID in hexadecimal.
-    pub id: String,
+    /// The proof's ID.
+    pub id: Digest,
     /// The epoch in which the replica lied.
     pub epoch: u64,
-    /// The replica's consensus key in hexadecimal.
-    pub accused_key: String,
+    /// The replica's consensus key.
+    pub accused_key: PublicKey,
     /// The canonical bytes of the evidence in hexadecimal.
     pub proof: String,
 }

@@ -1,7 +1,8 @@
 //! Tests the JSON form of a status.
 
 use super::{Standing, Status};
-use crate::process::{ChangeStatus, Report};
+use crate::process::ChangeStatus;
+use outvote_types::{Digest, Mode};
 use serde_json::{Value, json};
 
 fn read(value: Value) -> Status {
@@ -9,33 +10,33 @@ fn read(value: Value) -> Status {
 }
 
 #[test]
-fn a_status_has_the_json_of_its_report_and_reads_back_unchanged() {
-    for standing in ["member", "behind", "newcomer", "former"] {
-        let mut change = ChangeStatus::default();
-        change.come.push(Default::default());
-        let report = Report {
-            standing,
-            mode: "byzantine",
-            n: 4,
-            changes: vec![change],
-            forks: vec![Default::default()],
-            replicas: vec![Default::default()],
-            evidence: vec![Default::default()],
-            ..Report::default()
-        };
-        let (mut expected, status) = (json!(report), Status::from(report));
-        expected["blobs"] = Value::Null;
-        assert_eq!(json!(status), expected);
-        assert_eq!(read(expected), status);
-    }
+fn a_status_has_names_and_hexadecimal_ids_in_json_and_reads_back_unchanged() {
+    let mut change = ChangeStatus::default();
+    change.come.push(Default::default());
+    let status = Status {
+        cluster: Digest([0xab; 32]),
+        standing: Standing::Newcomer,
+        mode: Mode::Federated,
+        changes: vec![change],
+        forks: vec![Default::default()],
+        replicas: vec![Default::default()],
+        evidence: vec![Default::default()],
+        ..Status::default()
+    };
+    let json = json!(status);
+    assert_eq!(
+        json!([json["cluster"], json["standing"], json["mode"]]),
+        json!(["ab".repeat(32), "newcomer", "federated"])
+    );
+    assert_eq!(read(json), status);
 }
 
 #[test]
 fn statuses_of_older_and_newer_releases_are_read() {
     let old = read(json!({"n": 4}));
-    assert_eq!((old.n, old.standing, old.clocks_agree), (4, None, true));
+    assert_eq!((old.n, old.standing, old.clocks_agree), (4, Standing::Unknown, true));
     let new = read(json!({"n": 4, "standing": "witness", "shards": [1]}));
-    assert_eq!((new.n, new.standing), (4, Some(Standing::Unknown)));
+    assert_eq!((new.n, new.standing), (4, Standing::Unknown));
 }
 
 #[test]

@@ -77,7 +77,7 @@ fn read_index(dir: &Path) -> Result<Option<Index>, BackupError> {
             "is missing, perhaps because the first run was interrupted",
         ),
         Ok(None) => {
-            let advice = "Pass a directory that `outvote backup` wrote";
+            let advice = "Pass a directory that holds a backup";
             BackupError::new(Cause::Refused, format!("{} has no backup.index. {advice}", dir.display()))
         }
         Err(error) if error.cause() == Cause::Damaged => error,

@@ -59,7 +59,7 @@ impl Record {
     fn save(&self, home: &NodeDir) {
         let json = serde_json::to_vec(self).unwrap_or_default();
         if let Err(error) = files::write_bytes(&home.root().join(ReplicaFile::LastBackup), &json) {
-            tracing::warn!(%error, "`status` and `doctor` will not know about the latest backup");
+            tracing::warn!(%error, "the replica directory will not record the latest backup");
         }
     }
 }

@@ -122,7 +122,7 @@ impl Service {
         }
         let message = format!(
             "{} has the backup of the previous cluster, which is kept in case this cluster is only a trial \
-             run. To replace that backup and resume the daily ones, run `outvote backup` once",
+             run. To replace that backup and resume the daily ones, make one backup yourself",
             dir.display()
         );
         Err(BackupError::new(Cause::Refused, message))

@@ -220,7 +220,7 @@ fn claim(home: &NodeDir, dir: &Path, options: Options) -> Result<Lock, BackupErr
             if cfg!(windows) { "it is outside your profile" } else { "of its owner or its file system" };
         let message = format!(
             "{} cannot keep secret keys private, because {cause}. Choose another \
-             directory. If you trust everybody who can read it, pass --allow-readable or set backup.allow_readable",
+             directory. If you trust everybody who can read it, set backup.allow_readable",
             dir.display()
         );
         return Err(BackupError::new(Cause::Refused, message));

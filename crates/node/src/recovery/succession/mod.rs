@@ -12,6 +12,7 @@ pub use messages::{Offer, PAGE_BLOCKS, Page, Reply};
 use super::seeding::{SeedError, seed_founder};
 use super::stopped::StoppedReplica;
 use crate::directory::{NodeDir, committee_text, replace};
+#[cfg(feature = "http")]
 use crate::http::{PublicSite, serve_all};
 use crate::process::NodeError;
 use crate::text_file;
@@ -187,6 +188,7 @@ fn retire(data: &Path, retired: &Path) -> io::Result<()> {
 
 /// Serves a public site's own routes without a replica, so that its relay works while the survivors
 /// meet. Never returns.
+#[cfg(feature = "http")]
 pub async fn serve_site(local: tokio::net::TcpListener, site: PublicSite) {
     serve_all(local, axum::Router::new(), Some(site)).await;
 }

@@ -3,7 +3,7 @@
 use super::disk::{Part, chunks_of};
 use super::pieces::{Piece, PieceError};
 use super::{BlobService, locked};
-use crate::process::{Clock, Identity, NOT_A_MEMBER};
+use crate::process::{Clock, Identity, NOT_A_MEMBER, Standing};
 use crate::serving::clients::BAD_SIGNATURE_PAUSE;
 use outvote_crypto::{check_delegation, sign_body};
 use outvote_ledger::{BlobAccess, KeptBlob};
@@ -63,7 +63,7 @@ impl BlobService {
         query: Vec<u8>,
     ) -> Result<(KeptBlob, BlobAccess), BlobRefusal> {
         // H21: any other node's state is outdated, and could grant access that has been revoked.
-        if self.state.status.read(|report| report.standing != "member") {
+        if self.state.status.read(|report| report.standing != Standing::Member) {
             return Err(BlobRefusal::Unavailable);
         }
         let query = self.with_caller(id, query).ok_or(BlobRefusal::Denied)?;

@@ -3,7 +3,7 @@
 
 use super::BlobService;
 use super::disk::{Part, chunks_of};
-use crate::process::{BlobCounts, Clock, Report};
+use crate::process::{BlobCounts, Clock, Standing, Status};
 use outvote_blobs::{BlobStore, StoreError};
 use outvote_ledger::KeptBlob;
 use outvote_types::blob_transfer::BlobRefusal;
@@ -84,7 +84,7 @@ impl BlobService {
     /// Returns `None` if the list cannot be read, or if this node has left the committee.
     /// Verifies the blobs whose turn came in the period `verified_ms`.
     async fn scan(&self, sweep_from: Option<BlobId>, verified_ms: (u64, u64)) -> Option<Scan> {
-        if self.state.status.read(|report| report.standing == "former") {
+        if self.state.status.read(|report| report.standing == Standing::Former) {
             return None;
         }
         let mut scan = Scan {
@@ -207,13 +207,13 @@ fn part_to_sweep(store: &BlobStore, from: BlobId, limit: usize) -> Result<(Vec<B
 
 /// Returns true if the replica is a member that reaches a quorum, and has executed nearly every
 /// block that `f + 1` replicas have committed. A liar alone therefore cannot prevent the sweep.
-fn is_current(report: &Report) -> bool {
+fn is_current(report: &Status) -> bool {
     let Some(own) = report.replicas.get(usize::from(report.me)) else { return false };
     let reachable = report.replicas.iter().filter(|replica| replica.reachable);
     let mut committed: Vec<u64> = reachable.map(|replica| replica.committed).collect();
     committed.sort_unstable();
     let agreed = committed.iter().rev().nth(report.f).copied().unwrap_or(0);
-    report.standing == "member"
+    report.standing == Standing::Member
         && !own.repairing
         && committed.len() >= report.quorum
         && own.executed.saturating_add(LAG_BLOCKS_MAX) >= agreed

@@ -57,6 +57,8 @@ impl BlockFeed {
     /// # Errors
     /// Fails if that will never happen.
     pub async fn block(&mut self, at: Sequence) -> Result<FeedBlock, FeedFailure> {
+        // Blocks that were read ahead need no waiting, and there may be many without an event.
+        tokio::task::coop::consume_budget().await;
         unless_stopped(&self.node.clone(), self.confirmed_block(at)).await
     }
 

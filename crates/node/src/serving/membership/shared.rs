@@ -117,7 +117,7 @@ fn log(notice: Notice) {
         Notice::RemovalKept(change) => tracing::warn!(
             change = change.to_hex(),
             "the replica that this change removes has got new keys, so this replica has renewed your \
-             approval. Run `outvote committee withdraw` if you no longer want the change"
+             approval. Withdraw the approval if you no longer want the change"
         ),
         Notice::Fork(description) => tracing::error!("{description}"),
         Notice::InvalidGossip(address) => {
@@ -137,7 +137,7 @@ fn log(notice: Notice) {
         Notice::OwnPlaceRequested(change) => tracing::warn!(
             change = change.to_hex(),
             "this replica's own key has asked to replace it with another machine. If that was not you, somebody \
-             has restored your backup or stolen your keys: run `outvote doctor`"
+             has restored your backup or stolen your keys: warn the other members"
         ),
         Notice::DifferentState => tracing::error!(
             "executing the fetched blocks produced a different state than on the members, so this node \

@@ -182,11 +182,11 @@ impl ChangeSummary {
     /// Warns about a new machine that needs help, and about the changes that this one would cancel.
     fn warn_of_changes(&mut self, report: &ClusterStatus) {
         for change in &report.changes {
-            let id = change.id.as_str();
+            let id = change.id.to_hex();
             if id != self.id {
                 self.warnings.push(format!(
                     "change {} is also open. The first of the two to take effect cancels the other, which must then be proposed again",
-                    short(id)
+                    short(&id)
                 ));
             } else if let Some(Obstacle { reason, remedy }) =
                 Obstacle::of(change).filter(|found| !found.remedy.is_empty())

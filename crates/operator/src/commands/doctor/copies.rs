@@ -26,7 +26,7 @@ pub(super) fn examine(
              committee withdraw {}` here. To move there, ask the other operators to approve that change. If it \
              is not your machine, your keys were stolen: ask another operator to run `outvote gather --invite \
              --replace {me}`",
-            short(&change.id)
+            short(&change.id.to_hex())
         );
         findings.push(Finding::fail(format!("{name}: keys"), found, fix));
     }

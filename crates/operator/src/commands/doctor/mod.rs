@@ -14,6 +14,7 @@ mod states;
 
 use crate::advice::StoppedReplicas;
 use crate::cluster_dir::ClusterDir;
+use crate::common::command_advice::with_commands;
 use crate::common::connection::runtime;
 use crate::common::failure::Failure;
 use crate::common::following;
@@ -73,7 +74,8 @@ impl Finding {
 
     /// Creates a finding that passes but still recommends an action.
     fn note(subject: impl Into<String>, message: impl Into<String>, fix: impl Into<String>) -> Self {
-        Self { subject: subject.into(), ok: true, is_checked: true, message: message.into(), fix: fix.into() }
+        let [message, fix] = [message.into(), fix.into()].map(|text: String| with_commands(&text));
+        Self { subject: subject.into(), ok: true, is_checked: true, message, fix }
     }
 
     /// Creates a finding for a check that could not be completed.

@@ -9,7 +9,7 @@ use crate::common::remedy_delay::RemedyDelay;
 use crate::hooks::Hooks;
 use crate::membership::short;
 use crate::service::{Scope, Service, check_https_port};
-use outvote::replica::Report;
+use outvote::replica::Status;
 use outvote::replica::status::ChangeStatus;
 use outvote::{CommitteeFile, Digest, NodeHandle};
 use outvote_types::{Epoch, SignedChange};
@@ -25,7 +25,7 @@ pub(super) fn describe_progress(change: &ChangeStatus, delay: &RemedyDelay) -> S
             "The change has {} of the {needed} approvals that it needs. Members approve it with `outvote \
              committee approve {}`.",
             approved_by.len(),
-            short(id)
+            short(&id.to_hex())
         );
     }
     let remedy = delay.sentence(obstacle, remedy, Instant::now());
@@ -46,7 +46,7 @@ pub(super) async fn wait_for_change(
     };
     let delay = RemedyDelay::default();
     while tokio::time::timeout(POLL_INTERVAL, handle.until_after(epoch)).await.is_err() {
-        let change = handle.changes().into_iter().find(|change| change.id == id.to_hex());
+        let change = handle.changes().into_iter().find(|change| change.id == id);
         context.terminal.status(change.as_ref().map_or_else(
             || "The change is no longer open. To propose it again, restart this command.".into(),
             |change| describe_progress(change, &delay),
@@ -69,12 +69,12 @@ pub(super) async fn wait_for_change(
 /// any earlier would be misleading.
 pub(super) async fn wait_for_quorum(context: &Context<'_>, handle: &NodeHandle) {
     let mut reports = handle.reports();
-    let is_settled = |report: &Report| {
+    let is_settled = |report: &Status| {
         let has_quorum = report.entered.contains(&report.me) && report.entered.len() >= report.quorum;
         has_quorum || handle.place().is_none()
     };
     while tokio::time::timeout(POLL_INTERVAL, reports.wait_for(is_settled)).await.is_err() {
-        let Report { entered, n, quorum, .. } = handle.report();
+        let Status { entered, n, quorum, .. } = handle.report();
         context.terminal.status(format!(
             "The change has taken effect, and {} of the {n} replicas have started. The cluster needs {quorum}, \
              so keep this command running on every machine.",

@@ -122,7 +122,8 @@ pub(super) async fn join(
     while handle.place().is_none() {
         let response = inviter.ask(&request).await;
         let mut changes = handle.changes().into_iter();
-        let change = changes.find(|change| change.come.iter().any(|new| new.consensus_key == own_key));
+        let change =
+            changes.find(|change| change.come.iter().any(|new| new.consensus_key.to_hex() == own_key));
         let is_confirmed = matches!(Confirmation::load(handle.home()), Confirmation::Given { .. });
         deadline = deadline.filter(|_| response.is_err() && !is_confirmed);
         let status = match response {

@@ -59,7 +59,7 @@ pub(super) async fn follow(
 }
 
 fn describe(handle: &NodeHandle, key: &str, delay: &RemedyDelay) -> String {
-    let is_own = |change: &ChangeStatus| change.come.iter().any(|new| new.consensus_key == key);
+    let is_own = |change: &ChangeStatus| change.come.iter().any(|new| new.consensus_key.to_hex() == key);
     let Some(change) = handle.changes().into_iter().find(is_own) else {
         return "Contacting the other replicas at the addresses in config/committee.toml.".into();
     };
@@ -84,7 +84,7 @@ fn describe(handle: &NodeHandle, key: &str, delay: &RemedyDelay) -> String {
             "The state is copied, and the other replicas should approve within ten seconds. They do not \
              if the old replica has been online since this request, has lied or was replaced within a day, or if \
              their operators have turned this off. Their operators must then run `outvote committee approve {}`.",
-            short(id)
+            short(&id.to_hex())
         ),
     }
 }

@@ -64,7 +64,7 @@ async fn a_liar_can_neither_set_the_findings_about_itself_nor_speak_for_another_
 
 #[tokio::test]
 async fn a_change_or_a_fork_needs_more_than_f_reporters_however_often_one_repeats_it() {
-    let (change, fork) = (json!({"id": "7c41"}), json!({"epoch": 1}));
+    let (change, fork) = (json!({"id": "7c".repeat(32)}), json!({"epoch": 1}));
     let digest = committee().committee.config_digest().to_hex();
     let claim = json!({"committee": digest, "changes": [change, change], "forks": [fork, fork]});
     for (reporters, shown) in [(1, 0), (2, 1)] {
@@ -78,7 +78,7 @@ async fn one_liar_neither_invents_an_approval_nor_hides_why_a_change_waits() {
     let report = |approved_by: [u16; 3], reason: &str| {
         let learner = json!({"waits_for": reason, "remedy": reason});
         let change = json!({
-            "id": "7c41", "approved_by": approved_by, "waits_for": reason, "remedy": reason, "come": [learner],
+            "id": "7c".repeat(32), "approved_by": approved_by, "waits_for": reason, "remedy": reason, "come": [learner],
         });
         json!({"committee": committee().committee.config_digest().to_hex(), "changes": [change]})
     };

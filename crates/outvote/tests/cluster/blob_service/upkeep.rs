@@ -8,6 +8,7 @@ use outvote::committee::ReplicaId;
 use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;
 use outvote::protocol::Sequence;
+use outvote::replica::status::Standing;
 use outvote_util::os::FileAt as _;
 use serde_json::json;
 use std::fs;
@@ -101,7 +102,7 @@ async fn replace(fixture: &mut Fixture, members: &[u16], index: u16) -> u16 {
     let epoch = fixture.cluster.committee().committee.epoch().0;
     let has_entered = |replica: u16, epoch: u64| {
         let report = handle(replica).report();
-        report.epoch == epoch && report.standing == "member"
+        report.epoch == epoch && report.standing == Standing::Member
     };
     until("the members run", || members.iter().all(|member| has_entered(*member, epoch))).await;
     let request = MembershipChangeRequest { mode: None, leave: vec![ReplicaId(index)], come: vec![newcomer] };

@@ -91,7 +91,7 @@ async fn ever_shorter_proofs_do_not_make_a_report_exceed_its_size_limit() {
         let ids: Vec<_> =
             batch.iter().map(|(liar, bytes)| store_large_proof(&fleet, &first, *liar, *bytes)).collect();
         fleet.restart(0).await;
-        let is_listed = |id: &String| fleet.report(1).evidence.iter().any(|proof| proof.id == *id);
+        let is_listed = |id: &String| fleet.report(1).evidence.iter().any(|proof| proof.id.to_hex() == *id);
         fleet.until("the proofs are fetched", || ids.iter().all(is_listed)).await;
     }
     let digits: usize = fleet.report(1).evidence.iter().map(|proof| proof.proof.len()).sum();

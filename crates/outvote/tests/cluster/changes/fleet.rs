@@ -3,11 +3,12 @@
 
 use crate::support::{PATIENCE, until};
 use outvote::application::Logic;
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::membership::{Learner, MembershipChangeRequest};
 use outvote::protocol::Nonce;
-use outvote::replica::Report;
+use outvote::replica::Status;
+use outvote::replica::status::Standing;
 use outvote::testing::ClusterBuilder;
 use outvote::{
     Answer, Application, Client, Cluster, CommitteeFile, Context, Digest, KeyPair, Mode, NodeHandle,
@@ -78,7 +79,7 @@ impl Fleet {
         self.cluster.handle(ReplicaId(machine)).expect("running")
     }
 
-    pub(super) fn report(&self, machine: u16) -> Report {
+    pub(super) fn report(&self, machine: u16) -> Status {
         self.handle(machine).report()
     }
 
@@ -93,7 +94,7 @@ impl Fleet {
     /// Returns whether a member reports that it may vote.
     pub(super) fn may_vote(&self, machine: u16) -> Option<bool> {
         let report = self.report(machine);
-        report.replicas.get(usize::from(report.me)).filter(|_| report.standing == "member")?.may_vote
+        report.replicas.get(usize::from(report.me)).filter(|_| report.standing == Standing::Member)?.may_vote
     }
 
     fn running(&self) -> impl Iterator<Item = u16> {
@@ -177,7 +178,7 @@ impl Fleet {
         if !holds_within_async(2 * PATIENCE, async || holds()).await {
             for report in self.running().map(|machine| self.report(machine)) {
                 let own = report.replicas.get(usize::from(report.me));
-                println!("{} in {}: {:?}\n  {own:?}", report.standing, report.epoch, report.changes);
+                println!("{:?} in {}: {:?}\n  {own:?}", report.standing, report.epoch, report.changes);
             }
             panic!("not in time: {what}");
         }

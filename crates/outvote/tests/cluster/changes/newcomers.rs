@@ -4,6 +4,7 @@ use super::fleet::{Fleet, Journal};
 use outvote::application::Logic;
 use outvote::committee::{Member, ReplicaId};
 use outvote::membership::{ChangeRejection, Learner, MembershipChangeRequest, Operator};
+use outvote::replica::status::Standing;
 use outvote::{
     Answer, Application, Cluster, Context, KeyPair, Mode, Node, NodeDir, StateReader, StateWriter,
 };
@@ -205,7 +206,8 @@ async fn members_keep_the_blocks_that_a_slow_new_machine_needs() {
     until_obstacle(&fleet, &[0], "copying").await;
     fleet.write(60).await;
     slow.is_released.store(true, Ordering::SeqCst);
-    let has_joined = |report: outvote::replica::Report| report.epoch == epoch && report.standing == "member";
+    let has_joined =
+        |report: outvote::replica::Status| report.epoch == epoch && report.standing == Standing::Member;
     fleet.until("it has joined", || has_joined(node.handle().report())).await;
     // It executed every operation, so it never had to start again from a fetched state.
     let count = fleet.handle(0).query(b"count".to_vec()).await.unwrap().1;

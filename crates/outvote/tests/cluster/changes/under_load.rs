@@ -81,12 +81,12 @@ async fn one_federated_replica_becomes_three_and_then_four_that_outvote_a_liar()
     fleet.write(10).await;
     fleet.begin_writing(2);
     fleet.change(None, &[], 2).await;
-    assert_eq!((fleet.report(1).mode, fleet.report(1).quorum), ("federated", 2));
+    assert_eq!((fleet.report(1).mode, fleet.report(1).quorum), (Mode::Federated, 2));
     fleet.until_written(10).await;
     fleet.change(Some(Mode::Byzantine), &[], 1).await;
     fleet.until_written(10).await;
     println!("the longest pause of a writer: {:?}", fleet.end_writing().await);
-    assert_eq!((fleet.report(3).mode, fleet.report(3).f), ("byzantine", 1));
+    assert_eq!((fleet.report(3).mode, fleet.report(3).f), (Mode::Byzantine, 1));
     let view = fleet.report(0).replicas[0].view;
     let liar = *fleet
         .members()
@@ -101,7 +101,7 @@ async fn one_federated_replica_becomes_three_and_then_four_that_outvote_a_liar()
     let other = holder().unwrap();
     fleet.until_written(5).await;
     fleet.end_writing().await;
-    let evidence = format!("evidence-2-{:.8}.json", fleet.report(other).evidence[0].id);
+    let evidence = format!("evidence-2-{:.8}.json", fleet.report(other).evidence[0].id.to_hex());
     // Return to crash-tolerant mode without the liar.
     fleet.change(Some(Mode::Federated), &[liar], 0).await;
     // X4: the liar has left, so the alarm ends, but the proof is kept.

@@ -14,7 +14,7 @@ const HONEST: [u16; 3] = [0, 2, 3];
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 
 fn lies_told(cluster: &Cluster, lie: &str) -> u64 {
-    cluster.handle(ReplicaId(LIAR)).unwrap().lies_told(lie)
+    cluster.handle(ReplicaId(LIAR)).unwrap().demo().lies_told(lie)
 }
 
 /// Posts a blob whose upload starts at replica `first`, and checks that the liar told `lie`.
