@@ -281,6 +281,9 @@ files! {
     /// The chat's read marks. They are signed for one cluster, and the other replicas have them.
     ReadMarks = "data/read-marks", Omitted, Dropped, Retired, Harmless, NoHistory;
 
+    /// A peer's unconfirmed commands. A restored copy could send one of them a second time.
+    Outbox = "data/outbox", Omitted, Dropped, Kept, StopsFeature, ByWriter;
+
     /// The time and the place of the last backup.
     LastBackup = "data/backup.json", Omitted, Dropped, Retired, Harmless, NoHistory;
     /// A command's request for a backup.

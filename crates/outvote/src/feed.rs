@@ -1,5 +1,7 @@
 //! The confirmed commands of a replica in this process, for the program's own database.
 
+use crate::Health;
+use outvote_node::status::LogicStatus;
 use outvote_node::{BlockFeed, FeedFailure, NodeHandle};
 use outvote_sdk::block_events::BlockEvents;
 use outvote_sdk::client::{Cursor, Event, SubscriptionError};
@@ -7,6 +9,11 @@ use outvote_sdk::codec::{Codec, CodecError};
 use outvote_sdk::{StateMachine, StateReader};
 use outvote_types::{Digest, Sequence};
 use std::fmt;
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+/// How long a feed waits before it looks for a reason.
+const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The reason why a [`Feed`] has no event or state.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -35,6 +42,13 @@ pub enum FeedError {
     /// [`Feed::load_state`] could not read the state, for this reason.
     #[error("the state cannot be read: {0}")]
     Read(String),
+    /// The feed has waited for five seconds, for this reason. Call it again to keep waiting.
+    #[error("the feed is waiting: {0}")]
+    Waiting(Health),
+    /// The feed has waited for five seconds, because its replica has left the committee or has yet
+    /// to join it. Call it again to keep waiting.
+    #[error("the feed is waiting, because this replica is not a member of the committee")]
+    NotAMember,
 }
 
 /// The commands that the cluster has executed successfully, in order, read from your own replica.
@@ -43,7 +57,7 @@ pub enum FeedError {
 /// machine, and includes concealed commands. Show your users only the parts that they may see.
 ///
 /// The feed delivers a block's events only after the other replicas have confirmed their results.
-/// It therefore waits while too few of them are online, or while this replica is not a member.
+/// While it cannot, it says why every five seconds, with an error after which you may call it again.
 /// Rejected commands, queries and the commands of timers are not included.
 ///
 /// Store each event's cursor in the same transaction as its effects. After any crash, a feed from
@@ -70,6 +84,7 @@ pub enum FeedError {
 ///             let messages = feed.load_state(|state| MESSAGES.iter(state).collect()).await?;
 ///             database.replace_all(messages, feed.cursor())?;
 ///         }
+///         Err(FeedError::Waiting(reason)) => println!("{reason}"),
 ///         Err(error) => return Err(error.into()),
 ///     }
 /// }
@@ -77,6 +92,7 @@ pub enum FeedError {
 /// ```
 pub struct Feed<M: StateMachine> {
     blocks: BlockFeed,
+    wait: Wait,
     events: BlockEvents<M::Command, M::Output>,
     cluster: Digest,
     /// The first block whose state lies past the obstacle.
@@ -99,7 +115,8 @@ impl<M: StateMachine> Feed<M> {
             None => (from, Some(FeedError::OtherCluster)),
         };
         let events = Self::events_from(cursor);
-        Self { blocks: BlockFeed::new(node), events, cluster, first_state: Sequence(0), obstacle }
+        let wait = Wait { node: node.clone(), since: None };
+        Self { blocks: BlockFeed::new(node), wait, events, cluster, first_state: Sequence(0), obstacle }
     }
 
     fn events_from(cursor: Cursor) -> BlockEvents<M::Command, M::Output> {
@@ -124,7 +141,7 @@ impl<M: StateMachine> Feed<M> {
                 });
             }
             let at = self.cursor().block();
-            match self.blocks.block(at).await.map_err(error_of) {
+            match self.wait.explain(at, self.blocks.block(at)).await {
                 Ok(block) => self.events.add_block(block.time, block.operations),
                 Err(FeedError::Gap) => {
                     self.first_state = at;
@@ -150,7 +167,8 @@ impl<M: StateMachine> Feed<M> {
     /// so rely only on the call whose result is returned. This method is cancel safe.
     ///
     /// # Errors
-    /// Fails if the replica stops or the state cannot be read. The feed is then unchanged.
+    /// Fails if the replica stops, if the state cannot be read, or with the reason for a long wait.
+    /// The feed is then unchanged.
     pub async fn load_state<T: Send + 'static>(
         &mut self,
         read: impl Fn(&StateReader<'_>) -> T + Send + Sync + 'static,
@@ -161,7 +179,7 @@ impl<M: StateMachine> Feed<M> {
             None if self.cursor() == Cursor::before(self.cluster, at) => Sequence(at.0.saturating_sub(1)),
             None => at,
         };
-        let (block, loaded) = self.blocks.read_state(first, read).await.map_err(error_of)?;
+        let (block, loaded) = self.wait.explain(first, self.blocks.read_state(first, read)).await?;
         self.events = Self::events_from(Cursor::before(self.cluster, block.next()));
         self.obstacle = None;
         Ok(loaded)
@@ -171,6 +189,56 @@ impl<M: StateMachine> Feed<M> {
 impl<M: StateMachine> fmt::Debug for Feed<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Feed").field("cursor", &self.cursor()).finish_non_exhaustive()
+    }
+}
+
+/// Ends a feed's long wait with its reason.
+struct Wait {
+    node: NodeHandle,
+    /// When the wait began. It outlasts a cancelled call.
+    since: Option<Instant>,
+}
+
+impl Wait {
+    /// Awaits `work`, which needs the confirmation of `block`.
+    async fn explain<T>(
+        &mut self,
+        block: Sequence,
+        work: impl Future<Output = Result<T, FeedFailure>>,
+    ) -> Result<T, FeedError> {
+        let result = tokio::select! {
+            biased;
+            result = work => result.map_err(error_of),
+            reason = self.reason(block) => Err(reason),
+        };
+        self.since = None;
+        result
+    }
+
+    /// Never returns in a healthy cluster, which may be idle or slow.
+    async fn reason(&mut self, block: Sequence) -> FeedError {
+        loop {
+            sleep_until(*self.since.get_or_insert_with(Instant::now) + PATIENCE).await;
+            if let Some(reason) = self.obstacle(block).await {
+                return reason;
+            }
+            self.since = None;
+        }
+    }
+
+    async fn obstacle(&self, block: Sequence) -> Option<FeedError> {
+        let Some(me) = self.node.place() else { return Some(FeedError::NotAMember) };
+        let status = self.node.status();
+        let is_waiting = status.logic.as_ref().is_some_and(LogicStatus::is_waiting);
+        let reached = status.replicas.iter().filter(|one| one.reachable || one.id == me.0).count();
+        if !is_waiting && reached >= status.quorum && *self.node.last_executed().borrow() < block {
+            return None;
+        }
+        match Health::of(&self.node.client_builder().connect_lazy().ok()?).await.ok()? {
+            Health::Writable => is_waiting.then(|| Health::NeedsUpdate { who: Vec::new(), needed: 0 }),
+            obstacle => Some(obstacle),
+        }
+        .map(FeedError::Waiting)
     }
 }
 

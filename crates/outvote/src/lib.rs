@@ -95,6 +95,7 @@
 //!
 //! | Task | Read |
 //! | --- | --- |
+//! | Add Outvote to a peer-to-peer app | [`peer`] |
 //! | Write the application | [`StateMachine`] and [`Table`], or [`Application`] for plain bytes |
 //! | Send commands, query, watch and subscribe | [`TypedClient`] |
 //! | Run a command later | [`StateWriterExt`](application::StateWriterExt) |
@@ -110,7 +111,7 @@
 //! | Prove a result to a third party | [`proofs`] |
 //! | Build a client without the server | The crate `outvote-sdk`, which has the same names |
 //!
-//! [`Embedded`] runs a single replica inside your program. [`Mode::Federated`] needs only three
+//! [`Peer::open_alone`] runs one replica inside your program. [`Mode::Federated`] needs only three
 //! machines, but tolerates only crashes. A [`Snapshot`] moves the state between these setups.
 //!
 //! In the repository, `examples/chat.rs` is a group chat with a lying replica,
@@ -119,6 +120,7 @@
 #[doc(hidden)]
 pub mod health;
 pub mod membership;
+pub mod peer;
 pub mod prelude;
 pub mod replica;
 pub mod setup;
@@ -126,8 +128,8 @@ pub mod snapshot;
 pub mod testing;
 
 mod cluster;
-mod embedded;
 mod feed;
+mod single;
 
 #[doc(inline)]
 pub use outvote_sdk::{
@@ -141,9 +143,10 @@ pub use {
     committee::{CommitteeFile, Mode, read_committee},
     health::{Health, HealthWatch},
     keys::{KeyFile, KeyPair, KeyRole, PublicKey},
+    peer::Peer,
     proofs::Receipt,
     protocol::Digest,
-    replica::{Embedded, Node, NodeDir, NodeError, NodeHandle, RunningNode, load_committee},
+    replica::{Node, NodeDir, NodeError, NodeHandle, RunningNode, load_committee},
     snapshot::Snapshot,
     table::Table,
     testing::Cluster,

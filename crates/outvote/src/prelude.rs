@@ -10,9 +10,9 @@ pub use crate::{
     client::{CallError, Client, ClientExt, Cursor, TypedClient},
     committee::ReplicaId,
     keys::PublicKey,
+    peer::Peer,
     protocol::WallTime,
-    replica::Embedded,
-    table::{ReadState, Table, TableList},
+    table::{Changes, ReadState, Table, TableList},
     testing::{Cluster, Lie},
 };
 #[doc(no_inline)]

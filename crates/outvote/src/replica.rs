@@ -1,4 +1,5 @@
-//! Run a replica: one [`Node`] on each machine, or a single [`Embedded`] one inside your program.
+//! Run a replica: one [`Node`] on each machine, or a [single one](start_single) inside your
+//! server. A peer-to-peer app uses a [`Peer`](crate::Peer) instead.
 //!
 //! Before you deploy, read about replicas that stop after a failure in [`RunningNode`].
 //!
@@ -10,8 +11,8 @@
 //! The module [`setup`](crate::setup) creates replica directories and clusters from your program. A
 //! [`Feed`] copies the confirmed results into your own database.
 
-pub use crate::embedded::Embedded;
 pub use crate::feed::{Feed, FeedError};
+pub use crate::single::{start_single, start_single_with};
 pub use outvote_ledger::InitialState;
 #[cfg(feature = "http")]
 pub use outvote_node::{ApiError, AppRoutes, Route, schema};

@@ -41,6 +41,8 @@ pub use crate::typed_client::{
     CallError, ClientExt, Cursor, Event, ParseCursorError, PendingCommand, Subscription, SubscriptionError,
     TypedClient, TypedExecution, TypedWatch,
 };
+#[doc(hidden)]
+pub use crate::typed_client::{decode_output, encode_checked};
 pub use outvote_client::{
     Client, ClientBuilder, ClientConfig, ClientError, ConnectionState, Outbox, OutboxError, OutboxEvent,
     RequestId, StoredRequest, VersionMismatch, WatchError,

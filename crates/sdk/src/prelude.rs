@@ -11,7 +11,7 @@ pub use crate::{
     client::{CallError, Client, ClientExt, Cursor, TypedClient},
     keys::PublicKey,
     protocol::WallTime,
-    table::{ReadState, Table, TableList},
+    table::{Changes, ReadState, Table, TableList},
 };
 #[doc(no_inline)]
 pub use serde::{Deserialize, Serialize};

@@ -5,6 +5,6 @@
 
 pub use outvote_types::client::StreamedOperation;
 pub use outvote_types::{
-    Author, Blob, BoundedVec, DecodeError, Digest, Domain, Header, MigrationCertificate, Nonce, Operation,
-    Request, RequestBody, ResultKind, Sequence, SequenceOffset, View, WallTime, decode, encode,
+    Author, Blob, BoundedVec, DecodeError, Digest, Domain, Evidence, Header, MigrationCertificate, Nonce,
+    Operation, Request, RequestBody, ResultKind, Sequence, SequenceOffset, View, WallTime, decode, encode,
 };

@@ -4,6 +4,9 @@
 #![allow(clippy::duplicate_mod, reason = "the same story runs with both versions of the app")]
 
 mod network;
+mod screen;
+
+use screen::Screen;
 
 #[path = "."]
 mod before {
@@ -12,6 +15,11 @@ mod before {
     #[path = "before/messenger.rs"]
     mod messenger;
     pub(crate) mod story;
+
+    /// The contact lists are all that this version needs for a group.
+    async fn form_group(_: &[messenger::Messenger], _: &[std::path::PathBuf]) -> crate::Result<()> {
+        Ok(())
+    }
 }
 
 #[path = "."]
@@ -23,8 +31,9 @@ mod after {
     #[path = "after/rules.rs"]
     mod rules;
     pub(crate) mod story;
-    #[path = "after/transport.rs"]
-    mod transport;
+    mod upgrade;
+
+    use upgrade::form_group;
 }
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
@@ -34,10 +43,15 @@ fn spawn(task: impl Future<Output = Result<()>> + Send + 'static) {
     tokio::spawn(async { task.await.unwrap_or_else(|error| eprintln!("A background task failed: {error}")) });
 }
 
+/// Like `spawn`, for work that blocks its thread, as SQLite does.
+fn spawn_blocking(work: impl FnOnce() -> Result<()> + Send + 'static) {
+    spawn(async { tokio::task::spawn_blocking(work).await? });
+}
+
 #[tokio::main]
 async fn main() -> Result<()> {
     println!("Without Outvote:");
-    before::story::tell().await?;
+    before::story::tell(false).await?;
     println!("\nWith Outvote:");
-    after::story::tell().await
+    after::story::tell(true).await
 }

@@ -1,9 +1,9 @@
 //! Ada, Ben, Cy and Mallory arrange a meeting. Mallory is two-faced: she runs two copies of the app
 //! with the same keys. One copy talks only to Ada, and the other only to Ben and Cy.
 
-use super::history::{History, Message};
-use super::messenger::{Contact, Group, Messenger};
-use crate::{Result, network};
+use super::history::{History, Id};
+use super::messenger::Messenger;
+use crate::{Result, Screen, network};
 use iroh::SecretKey;
 use iroh::address_lookup::MemoryLookup;
 use std::path::{Path, PathBuf};
@@ -11,62 +11,68 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 
 const NAMES: [&str; 4] = ["Mallory", "Ada", "Ben", "Cy"];
-const MALLORY: usize = 0;
 /// The user of each device. Devices 0 and 4 are Mallory's two faces.
-const USERS: [usize; 5] = [MALLORY, 1, 2, 3, MALLORY];
+const USERS: [usize; 5] = [0, 1, 2, 3, 0];
 /// The pairs of devices that know each other's address.
 const NEIGHBOURS: [(usize, usize); 6] = [(1, 2), (1, 3), (2, 3), (0, 1), (4, 2), (4, 3)];
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-pub(crate) async fn tell() -> Result<()> {
+/// `has_outvote` says which banners to expect.
+pub(crate) async fn tell(has_outvote: bool) -> Result<()> {
     let root = tempfile::tempdir()?;
     let directories = [0, 1, 2, 3, 4].map(|device| root.path().join(device.to_string()));
     let keys = NAMES.map(|_| SecretKey::generate());
-    let devices = start_devices(&directories, &keys).await?;
+    let contacts: Vec<_> = keys.iter().map(|key| *key.public().as_bytes()).zip(NAMES).collect();
+    let screens = USERS.map(|_| Screen::new(&contacts));
+    directories[..4].iter().try_for_each(std::fs::create_dir)?;
+    // Only Cy has this message, because the others were offline when she wrote it.
+    drop(History::open(&directories[3])?);
+    rusqlite::Connection::open(directories[3].join("history.sqlite"))?
+        .execute("INSERT INTO messages VALUES (0, ?, 'Lunch?')", [contacts[3].0])?;
+
+    let devices = start_devices(&directories, &keys, &screens).await?;
+    super::form_group(&devices, &directories).await?;
     let [first_face, ada, ben, _, second_face] = &devices[..] else {
         return Err("expected five devices".into());
     };
     let honest = &directories[1..4];
-    let is_by = |user: usize, (author, _): &Message| author == keys[user].public().as_bytes();
-
-    ada.send("Where do we meet?").await?;
-    until_all_have(honest, |message| is_by(1, message)).await?;
-
+    ada.write(1, Some("Where?".into())).await?;
     let lies = async {
         // Mallory does not care whether her messages are confirmed.
-        let _ = tokio::join!(first_face.send("At the station."), second_face.send("At the harbour."));
+        let station = first_face.write(2, Some("At the station.".into()));
+        let _ = tokio::join!(station, second_face.write(2, Some("At the harbour.".into())));
         std::future::pending().await
     };
     tokio::select! {
-        heard = until_all_have(honest, |message| is_by(MALLORY, message)) => heard?,
+        heard = until_all_have(honest, &[1, 2]) => drop(heard?),
         never = lies => never,
-    };
-
+    }
     ben.start_typing().await?;
-    let mut typing = ada.typing.clone();
-    tokio::time::timeout(TIMEOUT, typing.wait_for(|friend| *friend == Some(keys[2].public()))).await??;
-    println!("  Ada sees that Ben is typing.");
-    ben.send("See you there.").await?;
-    let histories = until_all_have(honest, |message| is_by(2, message)).await?;
+    ben.write(3, Some("See you.".into())).await?;
+    let histories = until_all_have(honest, &[1, 2, 3]).await?;
 
     for (name, history) in NAMES[1..].iter().zip(&histories) {
-        let line = |message: &Message| {
-            let author = (0..NAMES.len()).find(|user| is_by(*user, message)).map_or("?", |user| NAMES[user]);
-            format!("<{author}> {}", message.1)
-        };
-        println!("  {name:3} reads: {}", history.iter().map(line).collect::<Vec<_>>().join("  "));
+        let lines = history.iter().map(|((_, author), text)| format!("<{}> {text}", screens[1].name(author)));
+        println!("  {name:3} reads: {}", lines.collect::<Vec<_>>().join("  "));
     }
     let is_split = histories.iter().any(|history| *history != histories[0]);
     println!("  {}", if is_split { "Their histories differ." } else { "They all have the same history." });
+    for expected in
+        ["Ben is typing", "writable", "Mallory has lied"].iter().take(if has_outvote { 3 } else { 1 })
+    {
+        let mut banners = screens[1].banners.subscribe();
+        let shown = banners.wait_for(|banners| banners.iter().any(|banner| banner == expected));
+        tokio::time::timeout(TIMEOUT, shown).await.map_err(|_| format!("no banner says {expected:?}"))??;
+        println!("  Ada's banner: {expected}");
+    }
     devices.into_iter().map(Messenger::stop).collect::<JoinSet<_>>().join_all().await.into_iter().collect()
 }
 
-async fn start_devices(directories: &[PathBuf; 5], keys: &[SecretKey; 4]) -> Result<Vec<Messenger>> {
-    let contacts = directories.iter().zip(keys).map(|(directory, key)| Contact::create(directory, key));
-    let contacts = contacts.collect::<Result<Vec<_>>>()?;
-    let group = Group::found(&contacts)?;
-    copy_directory(&directories[0], &directories[4])?;
-
+async fn start_devices(
+    directories: &[PathBuf; 5],
+    keys: &[SecretKey; 4],
+    screens: &[Screen; 5],
+) -> Result<Vec<Messenger>> {
     let address_books = USERS.map(|_| MemoryLookup::new());
     let mut endpoints = Vec::new();
     for (user, addresses) in USERS.into_iter().zip(&address_books) {
@@ -77,25 +83,24 @@ async fn start_devices(directories: &[PathBuf; 5], keys: &[SecretKey; 4]) -> Res
         address_books[other].add_endpoint_info(endpoints[one].addr());
     }
     let mut devices = Vec::new();
-    for (directory, endpoint) in directories.iter().zip(endpoints) {
-        devices.push(Messenger::start(directory, endpoint, &contacts, &group).await?);
+    for ((directory, endpoint), screen) in directories.iter().zip(endpoints).zip(screens) {
+        if !directory.exists() {
+            copy_directory(&directories[0], directory)?;
+        }
+        devices.push(Messenger::start(directory, endpoint, screen.clone()).await?);
     }
     Ok(devices)
 }
 
-/// Waits until each of these devices has stored such a message, and returns their histories up to
-/// that message. A later message may not have reached every device yet.
-async fn until_all_have(
-    devices: &[PathBuf],
-    is_wanted: impl Fn(&Message) -> bool,
-) -> Result<Vec<Vec<Message>>> {
+/// Waits until each of these devices has messages with all these times, and returns their histories.
+async fn until_all_have(devices: &[PathBuf], times: &[i64]) -> Result<Vec<Vec<(Id, String)>>> {
     let databases = devices.iter().map(|directory| History::open(directory)).collect::<Result<Vec<_>>>()?;
+    let has_all =
+        |history: &Vec<(Id, String)>| times.iter().all(|time| history.iter().any(|(id, _)| id.0 == *time));
     let poll = async {
         loop {
             let histories = databases.iter().map(History::messages).collect::<Result<Vec<_>>>()?;
-            let cut =
-                |history: &Vec<Message>| Some(history[..=history.iter().position(&is_wanted)?].to_vec());
-            if let Some(histories) = histories.iter().map(cut).collect() {
+            if histories.iter().all(has_all) {
                 return Ok(histories);
             }
             tokio::time::sleep(Duration::from_millis(20)).await;

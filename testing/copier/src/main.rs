@@ -14,20 +14,18 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let mut copy = Database::open(database)?;
     let mut feed = Feed::<Diary>::new(node.handle(), copy.cursor()?);
     loop {
-        match feed.next().await {
-            Ok(event) => {
-                copy.append(
-                    [Row { number: event.output, text: event.command, is_event: true }],
-                    event.cursor,
-                )?;
-            }
+        let rows = match feed.next().await {
+            Ok(event) => Ok(vec![Row { number: event.output, text: event.command, is_event: true }]),
             Err(FeedError::Gap) => {
                 let first = copy.rows()?.last().map_or(0, |row| row.number + 1);
                 let row = |(number, text)| Row { number, text, is_event: false };
-                let rows: Vec<Row> =
-                    feed.load_state(move |state| ENTRIES.range(state, first..).map(row).collect()).await?;
-                copy.append(rows, feed.cursor())?;
+                feed.load_state(move |state| ENTRIES.range(state, first..).map(row).collect()).await
             }
+            Err(error) => Err(error),
+        };
+        match rows {
+            Ok(rows) => copy.append(rows, feed.cursor())?,
+            Err(FeedError::Waiting(_)) => {}
             Err(error) => return Err(error.into()),
         }
     }

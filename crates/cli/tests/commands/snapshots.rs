@@ -2,7 +2,8 @@
 
 use crate::PROGRAM;
 use outvote::application::Logic;
-use outvote::{Answer, Application, Context, Embedded, Snapshot, StateReader, StateWriter};
+use outvote::replica::start_single;
+use outvote::{Answer, Application, Context, Snapshot, StateReader, StateWriter};
 use outvote_testkit::{
     Demo, Ended, PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, copy_all, free_ports, history,
     until,
@@ -290,7 +291,7 @@ impl Application for Notes {
 #[tokio::test(flavor = "multi_thread")]
 async fn another_program_must_save_its_own_snapshot_but_testnet_can_restore_it() {
     let stage = Stage::new(PROGRAM);
-    let notes = Embedded::open(stage.path("notes"), Notes).await.unwrap();
+    let notes = start_single(stage.path("notes"), Notes).await.unwrap();
     notes.client().await.unwrap().submit_bytes("milk").await.unwrap();
     notes.stop().await;
     let foreign = stage.run(&["snapshot", "save", "--home", "notes", "-o", "file"]);
@@ -305,7 +306,7 @@ async fn another_program_must_save_its_own_snapshot_but_testnet_can_restore_it()
     let one = ["--mode", "federated", "-n", "1", "--starting-port", &port];
     let made = stage.run(&[&["testnet", "-o", "net", "--from", "saved"], &one[..]].concat());
     assert_eq!(made.code, 0, "{made:?}");
-    let notes = Embedded::open(stage.path("net/replica-0"), Notes).await.unwrap();
+    let notes = start_single(stage.path("net/replica-0"), Notes).await.unwrap();
     let note = notes.client().await.unwrap().query_stale("").await.unwrap().answer;
     assert_eq!(note, Answer::done(b"milk".to_vec()));
     notes.stop().await;

@@ -40,7 +40,7 @@ pub(super) fn was_created_with_logic(first: &Committee) -> bool {
 
 /// The writes of an application's [`init`](Application::init) method.
 ///
-/// They apply only to a cluster whose committee file records them. `Cluster`, `Embedded` and the
+/// They apply only to a cluster whose committee file records them. `Cluster`, `Peer` and the
 /// operator commands take care of that. If you create a committee in your own code, pass its salt
 /// through [`mark_salt`](Self::mark_salt).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

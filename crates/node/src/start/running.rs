@@ -238,6 +238,16 @@ impl RunningNode {
         &self.handle
     }
 
+    /// Connects a new client with a newly generated key. To keep the same identity across runs,
+    /// store a key and use [`NodeHandle::client_builder`] instead.
+    ///
+    /// # Errors
+    /// Fails if too few replicas respond.
+    pub async fn client(&self) -> io::Result<outvote_client::Client> {
+        let key = crate::directory::generate().map_err(io::Error::other)?;
+        self.handle.client_builder().identity(Arc::new(key)).connect().await.map_err(io::Error::other)
+    }
+
     /// Makes this replica lie, or stop lying. Works only in demo clusters.
     ///
     /// # Errors

@@ -2,7 +2,8 @@
 
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::{Router, routing::get};
-use outvote::{Application, Embedded, Node, NodeDir, NodeError, NodeHandle};
+use outvote::replica::start_single;
+use outvote::{Application, Node, NodeDir, NodeError, NodeHandle};
 use outvote_operator::web_api;
 use std::error::Error;
 use std::net::SocketAddr;
@@ -42,7 +43,7 @@ impl Serve {
             replica.stop().await;
             result
         } else {
-            let mut replica = Embedded::open(HOME, application).await?;
+            let mut replica = start_single(HOME, application).await?;
             let result = self.serve(replica.handle().clone(), replica.failure()).await;
             replica.stop().await;
             result

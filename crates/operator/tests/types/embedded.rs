@@ -1,4 +1,4 @@
-//! Runs the operator commands on the directory of an `Embedded` replica.
+//! Runs the operator commands on the directory of an embedded replica.
 
 use super::has_run_alone;
 use crate::guestbook::Guestbook;
@@ -6,6 +6,7 @@ use crate::run;
 use outvote::NodeDir;
 use outvote::prelude::*;
 use outvote::replica::Settings;
+use outvote::replica::{RunningNode, start_single};
 use std::fs;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -15,8 +16,8 @@ async fn an_embedded_replica_is_restored_and_then_gets_a_permanent_address() {
     }
     let directory = tempfile::tempdir().unwrap();
     let (directory, home) = (directory.path(), NodeDir::new(directory.path().join("data")));
-    let open = || Embedded::open(home.root(), Guestbook.into_application());
-    let sign = async |replica: &Embedded| {
+    let open = || start_single(home.root(), Guestbook.into_application());
+    let sign = async |replica: &RunningNode| {
         replica.client().await.unwrap().typed::<Guestbook>().execute("Hello".into()).await.unwrap()
     };
     let replica = open().await.unwrap();

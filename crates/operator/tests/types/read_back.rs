@@ -2,6 +2,7 @@
 
 use super::ADA;
 use outvote::prelude::*;
+use outvote::replica::start_single;
 use outvote::{Answer, Application};
 use outvote_node::shapes::WriteCheck;
 
@@ -134,7 +135,7 @@ async fn a_debug_replica_stops_instead_of_disagreeing_with_release_replicas() {
     let open = |check, case: u8| {
         let mut application = Careless.into_application();
         application.set_write_check(check);
-        Embedded::open(directory.path().join(case.to_string()), application)
+        start_single(directory.path().join(case.to_string()), application)
     };
     for (case, problem) in
         [(0, "table `odd` could never be read back"), (6, "table `forgotten` is not listed")]

@@ -5,6 +5,7 @@ use super::versions::{FIRST, Note, Notes, OldNote, SECOND, Swapped, THIRD, write
 use outvote::application::Sandbox;
 use outvote::committee::ReplicaId;
 use outvote::prelude::*;
+use outvote::replica::start_single;
 use outvote::{Answer, Application, NodeDir, Snapshot};
 use outvote_ledger::Members;
 use outvote_ledger::rules::{GRACE_PERIOD_US, RULES_KEY, RulesSwitch, version_at};
@@ -140,7 +141,7 @@ async fn a_program_without_rules_refuses_a_cluster_that_was_created_with_rules()
     let mut cluster = single().start(|| SECOND.into_application()).await.unwrap();
     cluster.stop_replica(ReplicaId(0)).await.unwrap();
     let home = cluster.home(ReplicaId(0)).unwrap();
-    let refusal = Embedded::open(&home, FIRST.into_application()).await.unwrap_err().to_string();
+    let refusal = start_single(&home, FIRST.into_application()).await.unwrap_err().to_string();
     assert!(refusal.contains("starts with rules version 2"), "{refusal}");
 
     // A program may still give the initial version a meaning of its own.
@@ -164,7 +165,7 @@ async fn an_embedded_replica_opens_with_the_newest_rules_and_checks_all_types() 
     }
     let directory = tempfile::tempdir().unwrap();
     let home = directory.path().join("ada");
-    let replica = Embedded::open(&home, SECOND.into_application()).await.unwrap();
+    let replica = start_single(&home, SECOND.into_application()).await.unwrap();
     assert_eq!(replica.client().await.unwrap().typed::<Notes<Note, 2>>().execute(write(0)).await.unwrap(), 2);
     replica.stop().await;
 
@@ -183,9 +184,9 @@ async fn an_embedded_replica_opens_with_the_newest_rules_and_checks_all_types() 
     assert!(problems(schema(Notes::<Swapped, 2, 3>(PhantomData))).contains("raise `RULES`"));
     assert!(problems(schema(FIRST)).contains("the upgrade at version 2 was removed"));
 
-    Embedded::open(&home, Notes::<Note, 3, 2>(PhantomData).into_application()).await.unwrap().stop().await;
+    start_single(&home, Notes::<Note, 3, 2>(PhantomData).into_application()).await.unwrap().stop().await;
     assert!(problems(schema(THIRD)).contains("needs a version above"));
-    let refusal = Embedded::open(&home, SECOND.into_application()).await.unwrap_err().to_string();
+    let refusal = start_single(&home, SECOND.into_application()).await.unwrap_err().to_string();
     assert!(refusal.contains("uses rules version 3"), "{refusal}");
 }
 
@@ -196,16 +197,16 @@ async fn a_cluster_from_a_snapshot_refuses_types_that_would_misread_it() {
     }
     let directory = tempfile::tempdir().unwrap();
     let [old, new, file] = ["old", "new", "snapshot"].map(|name| directory.path().join(name));
-    let replica = Embedded::open(&old, SECOND.into_application()).await.unwrap();
+    let replica = start_single(&old, SECOND.into_application()).await.unwrap();
     replica.client().await.unwrap().typed::<Notes<Note, 2>>().execute(write(0)).await.unwrap();
     replica.stop().await;
     let snapshot = Snapshot::save([&old], || SECOND.into_application(), &file).unwrap();
-    Embedded::create_from(&new, &snapshot).unwrap();
+    snapshot.restore_single(&new).unwrap();
 
     let swapped = Notes::<Swapped, 3, 2>(PhantomData).into_application();
-    let refusal = Embedded::open(&new, swapped).await.unwrap_err().to_string();
+    let refusal = start_single(&new, swapped).await.unwrap_err().to_string();
     assert!(refusal.contains("`Response.text` moved"), "{refusal}");
-    let replica = Embedded::open(&new, SECOND.into_application()).await.unwrap();
+    let replica = start_single(&new, SECOND.into_application()).await.unwrap();
     let client = replica.client().await.unwrap().typed::<Notes<Note, 2>>();
     assert_eq!(client.query_latest(0).await.unwrap(), Note { text: "0".into(), stars: 5 });
     replica.stop().await;

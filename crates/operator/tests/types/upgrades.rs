@@ -3,6 +3,7 @@
 use super::migration::{Command, Note, Notes};
 use super::run;
 use outvote::prelude::*;
+use outvote::replica::start_single;
 use serde_json::{Value, json};
 
 #[derive(Serialize, Deserialize)]
@@ -95,7 +96,7 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
     // A program that lists no tables leaves no record. Only a release build lets it run.
     let mut unlisted = Old::<true>.into_application();
     outvote::Application::set_write_check(&mut unlisted, outvote_node::shapes::WriteCheck::Off);
-    let replica = Embedded::open(&home, unlisted).await.unwrap();
+    let replica = start_single(&home, unlisted).await.unwrap();
     let old = replica.client().await.unwrap().typed::<Old<true>>();
     for id in 0..20 {
         old.execute(OldCommand::Write(id, format!("outvote status {id}"))).await.unwrap();
@@ -104,7 +105,7 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
     assert!(run("broken check-upgrade", 1).1.contains("has not recorded its types yet"));
     replica.stop().await;
 
-    let replica = Embedded::open(&home, Old::<false>.into_application()).await.unwrap();
+    let replica = start_single(&home, Old::<false>.into_application()).await.unwrap();
     let problem = "in table `notes`, the field `value.stars` was added";
     let (report, refusal) = run("broken check-upgrade --output json", 2);
     assert_eq!(serde_json::from_str::<Value>(&report).unwrap()["problems"], json!([problem]));
@@ -114,22 +115,22 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
     replica.client().await.unwrap().typed::<Old<false>>().query_latest(()).await.unwrap();
     assert_eq!(dump("notes").len(), 20);
     replica.stop().await;
-    let refusal = Embedded::open(&home, Broken.into_application()).await.unwrap_err().to_string();
+    let refusal = start_single(&home, Broken.into_application()).await.unwrap_err().to_string();
     assert!(refusal.contains(problem) && refusal.contains("Undo these changes"), "{refusal}");
     assert!(run("broken start", 2).1.contains(problem));
 
     // Reading with the new program does not count as an upgrade, but starting it does.
     assert_eq!(dump("notes").len(), 20);
     run("old check-upgrade", 0);
-    Embedded::open(&home, Notes.into_application()).await.unwrap().stop().await;
-    let refusal = Embedded::open(&home, Old::<false>.into_application()).await.unwrap_err().to_string();
+    start_single(&home, Notes.into_application()).await.unwrap().stop().await;
+    let refusal = start_single(&home, Old::<false>.into_application()).await.unwrap_err().to_string();
     assert!(refusal.contains("`Command.Star` was removed") && !refusal.contains("Undo"), "{refusal}");
     // The remedy for a rollback names the file to delete, and following it lets the program start.
     let (_, remedy) = refusal.split_once("stop the replica, delete ").unwrap();
     std::fs::remove_file(remedy.split_once(", and start it again").unwrap().0).unwrap();
-    Embedded::open(&home, Old::<false>.into_application()).await.unwrap().stop().await;
+    start_single(&home, Old::<false>.into_application()).await.unwrap().stop().await;
 
-    let replica = Embedded::open(&home, Notes.into_application()).await.unwrap();
+    let replica = start_single(&home, Notes.into_application()).await.unwrap();
     let notes = replica.client().await.unwrap().typed::<Notes>();
     assert!(matches!(notes.execute(Command::Star(0)).await, Err(CallError::Rejected(_))));
     notes.execute(Command::Write(20, "before the switch".into())).await.unwrap();

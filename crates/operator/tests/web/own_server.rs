@@ -4,6 +4,7 @@ use super::{assert_has, send};
 use crate::guestbook::Guestbook;
 use axum::{Router, routing::get};
 use outvote::prelude::*;
+use outvote::replica::start_single;
 use outvote_operator::web_api;
 use outvote_testkit::until;
 use std::net::SocketAddr;
@@ -11,7 +12,7 @@ use std::net::SocketAddr;
 #[tokio::test(flavor = "multi_thread")]
 async fn the_merged_routes_keep_their_limits_and_leave_the_other_routes_alone() {
     let directory = tempfile::tempdir().unwrap();
-    let replica = Embedded::open(directory.path().join("data"), Guestbook.into_application()).await.unwrap();
+    let replica = start_single(directory.path().join("data"), Guestbook.into_application()).await.unwrap();
     let app = Router::new()
         .route("/hello", get(|| async { "Hello" }))
         .merge(web_api(replica.handle(), &["app.example.org"]));

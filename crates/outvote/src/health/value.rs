@@ -9,8 +9,9 @@ const SHORT_KEY_DIGITS: usize = 8;
 
 /// Whether a cluster executes new commands, and who must act if it does not.
 ///
-/// `who` holds the members' link keys, which stay the same across membership changes. `needed` of
-/// these members must act. If there are several obstacles, this names the first one to remove.
+/// `who` holds the members' link keys, which stay the same across membership changes, or the people's
+/// keys in the events of a [`Peer`](crate::Peer). `needed` of these members must act. If there are
+/// several obstacles, this names the first one to remove.
 ///
 /// The value comes from the replicas' own reports, which are not proven. Show it to people, but
 /// base no decision about data on it.
@@ -24,7 +25,7 @@ pub enum Health {
     /// Too many members are offline, or cannot be reached from here.
     NeedsOnline { who: Vec<PublicKey>, needed: usize },
     /// No quorum runs the same application logic, or the same release of Outvote. If `who` is empty,
-    /// the members are up to date, and this program has an older release of Outvote.
+    /// this program differs from the members': its release is older, or it cannot read their data.
     NeedsUpdate { who: Vec<PublicKey>, needed: usize },
     /// These members were updated before they had executed the last blocks of the previous program.
     /// They must run that program once more.
@@ -39,6 +40,10 @@ pub enum Health {
     CatchingUp { who: Vec<PublicKey>, needed: usize },
     /// These members have a hung disk, an application that does not return, or a damaged state.
     Stuck { who: Vec<PublicKey>, needed: usize },
+    /// This [`Peer`](crate::Peer) has not founded or joined a group yet.
+    NotJoined,
+    /// The members report no obstacle, but too few of them give this program matching responses.
+    NoResponse,
 }
 
 impl Health {
@@ -48,11 +53,31 @@ impl Health {
         self.obstacle().map_or(&[], |(who, ..)| who)
     }
 
+    pub(crate) fn who_mut(&mut self) -> &mut [PublicKey] {
+        match self {
+            Self::Writable | Self::NotJoined | Self::NoResponse => &mut [],
+            Self::NeedsOnline { who, .. }
+            | Self::NeedsUpdate { who, .. }
+            | Self::NeedsPreviousProgram { who, .. }
+            | Self::NeedsRestore { who, .. }
+            | Self::NeedsCorrectClock { who, .. }
+            | Self::NeedsDiskSpace { who, .. }
+            | Self::CatchingUp { who, .. }
+            | Self::Stuck { who, .. } => who,
+        }
+    }
+
     /// Returns a sentence for a banner, in which `name` stands for each link key. An example is
     /// "writes are paused until 1 of Cy, Dee can be reached".
     #[must_use]
     pub fn describe(&self, name: impl Fn(&PublicKey) -> String) -> String {
-        let Some((who, needed, [singular, plural])) = self.obstacle() else { return "writable".into() };
+        let Some((who, needed, [singular, plural])) = self.obstacle() else {
+            return String::from(match self {
+                Self::NotJoined => "waiting for an invitation to a group",
+                Self::NoResponse => "the group does not respond",
+                _ => "writable",
+            });
+        };
         if who.is_empty() {
             return "this program must be updated".into();
         }
@@ -65,7 +90,7 @@ impl Health {
     /// Returns `who`, `needed`, and the remedy for one member and for several.
     fn obstacle(&self) -> Option<(&[PublicKey], usize, [&'static str; 2])> {
         let (who, needed, remedy) = match self {
-            Self::Writable => return None,
+            Self::Writable | Self::NotJoined | Self::NoResponse => return None,
             Self::NeedsOnline { who, needed } => (who, needed, ["can be reached"; 2]),
             Self::NeedsUpdate { who, needed } => (who, needed, ["has updated", "have updated"]),
             Self::NeedsPreviousProgram { who, needed } => {

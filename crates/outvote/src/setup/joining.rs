@@ -9,7 +9,7 @@ use outvote_types::{Member, Mode};
 ///
 /// A replica that the file lists votes as soon as it starts. Any other one waits until a member
 /// [proposes](crate::replica::NodeHandle::propose_change) to add it. Repeating this call is
-/// harmless, also after the members have changed.
+/// harmless, also after the members or your contacts have changed.
 ///
 /// The sender of the file may be dishonest, so say what you expect. `mode` is the cluster's fault
 /// tolerance mode. `trusted` are the members whose identities you have from their owners, because
@@ -51,6 +51,12 @@ pub fn join(
         ));
     }
     if let Some(index) = members.iter().position(|one| !trusted.contains(one)) {
+        if files::exists(&dir.committee())?
+            && dir.lineage()?.committee(file.committee.epoch()) == Some(&file.committee)
+        {
+            // The replica has joined this committee before, and the caller's contacts have changed.
+            return Ok(());
+        }
         return Err(refused(format!(
             "member {index} of the committee, with the link key {}, is not among the trusted ones. Get that \
              member's public identity from its owner. If it is your own, from a directory that is lost, use \
@@ -81,6 +87,11 @@ pub fn join(
             missing.link_key.to_hex()
         )));
     }
+    install(dir, &file, committee)
+}
+
+/// Stores the committee file `file`, whose text is `committee`. The caller has checked its members.
+pub(crate) fn install(dir: &NodeDir, file: &CommitteeFile, committee: &str) -> Result<(), SetupError> {
     if !files::exists(&dir.committee())? {
         check_parameters(&file.committee.parameters)
             .map_err(|error| SetupError::Refused(error.to_string()))?;

@@ -42,6 +42,7 @@ mod restore_source;
 pub use backup::{BackupSummary, back_up};
 pub use error::SetupError;
 pub use identity::PublicIdentity;
+pub(crate) use joining::install;
 pub use joining::{committee_text, join};
 pub use new_cluster::NewCluster;
 pub use new_replica::NewReplica;

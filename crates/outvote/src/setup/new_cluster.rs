@@ -13,13 +13,20 @@ pub struct NewCluster {
     members: Vec<PublicIdentity>,
     mode: Mode,
     parameters: Parameters,
+    /// Whether the replicas can be made to lie.
+    pub(crate) is_demo: bool,
 }
 
 impl NewCluster {
     /// Describes a cluster in Byzantine mode, which needs at least four members. They take turns as
     /// leader in this order.
     pub fn new(members: &[PublicIdentity]) -> Self {
-        Self { members: members.to_vec(), mode: Mode::Byzantine, parameters: Parameters::default() }
+        Self {
+            members: members.to_vec(),
+            mode: Mode::Byzantine,
+            parameters: Parameters::default(),
+            is_demo: false,
+        }
     }
 
     /// Sets the fault tolerance mode. A crash-tolerant cluster may start with a single member.
@@ -49,14 +56,14 @@ impl NewCluster {
     /// See [`NewCluster::found`].
     #[doc(hidden)]
     pub fn found_with(self, state: &InitialState) -> Result<String, SetupError> {
-        let Self { members, mode, parameters } = self;
+        let Self { members, mode, parameters, is_demo } = self;
         // G1: every member must be able to run the first block.
         let rules = members.iter().map(|one| one.rules).min().unwrap_or(1);
         let salt = state.mark_salt(salt_with_rules_version(salt()?, rules));
         let entry =
             |one: &PublicIdentity| MemberEntry { member: one.member(), address: one.learner.address.clone() };
         let file =
-            CommitteeFile::create_in(mode, members.iter().map(entry).collect(), salt, false, parameters)
+            CommitteeFile::create_in(mode, members.iter().map(entry).collect(), salt, is_demo, parameters)
                 .map_err(|error| SetupError::Refused(error.to_string()))?;
         for (index, address) in file.addresses.iter().enumerate() {
             if file.addresses[..index].iter().any(|earlier| earlier.eq_ignore_ascii_case(address)) {

@@ -38,7 +38,7 @@ use std::path::{Path, PathBuf};
 /// in the directory `FILE.blobs`, which must be copied together with the file.
 ///
 /// ```no_run
-/// use outvote::{Embedded, Snapshot};
+/// use outvote::{Snapshot, replica::start_single};
 /// # use outvote::{Answer, Application, Context, StateReader, StateWriter};
 /// # struct Notes;
 /// # impl Application for Notes {
@@ -57,8 +57,8 @@ use std::path::{Path, PathBuf};
 /// saved.verify()?;
 /// // Restore into a new directory. Members of a larger cluster instead install the committee file
 /// // from `successor` and call `restore`.
-/// Embedded::create_from("notes-2", &saved)?;
-/// let notes = Embedded::open("notes-2", Notes).await?;
+/// saved.restore_single("notes-2")?;
+/// let notes = start_single("notes-2", Notes).await?;
 /// # Ok(()) }
 /// ```
 #[derive(Debug)]
@@ -70,7 +70,7 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Saves the state of stopped replicas: either one [`Embedded`](crate::Embedded) replica or a
+    /// Saves the state of stopped replicas: either a single replica or a
     /// quorum of a cluster's members. `make` creates the application and is called once per
     /// replica. The network is not used, and a failed call leaves no files behind.
     ///

@@ -6,7 +6,8 @@ use crate::support::Counter;
 use outvote::client::untyped::Outcome;
 use outvote::prelude::{Context, Logic, StateReader, StateWriter};
 use outvote::replica::{Settings, Status};
-use outvote::{Answer, Application, Client, Embedded, Node};
+use outvote::replica::{start_single, start_single_with};
+use outvote::{Answer, Application, Client, Node};
 use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -20,7 +21,7 @@ mod example;
 /// Counts until the process is killed, and prints each result.
 #[tokio::main]
 async fn count(folder: &Path) {
-    let counter = Embedded::open(folder, Counter::default()).await.unwrap();
+    let counter = start_single(folder, Counter::default()).await.unwrap();
     let client = counter.client().await.unwrap();
     loop {
         println!("counted {}", up(&client).await);
@@ -89,7 +90,7 @@ fn acknowledged_operations_survive_a_kill_at_any_moment() {
     }
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
-        let counter = Embedded::open(folder.path().join("counter"), Counter::default()).await.unwrap();
+        let counter = start_single(folder.path().join("counter"), Counter::default()).await.unwrap();
         let count = up(&counter.client().await.unwrap()).await;
         assert!(count > last_count, "{count} after {last_count}");
         counter.stop().await;
@@ -100,21 +101,21 @@ fn acknowledged_operations_survive_a_kill_at_any_moment() {
 async fn a_directory_can_be_open_only_once_and_holds_a_cluster_of_one() {
     let folder = tempfile::tempdir().unwrap();
     let place = folder.path().join("counter");
-    let counter = Embedded::open(&place, Counter::default()).await.unwrap();
-    let second = Embedded::open(&place, Counter::default()).await.unwrap_err();
+    let counter = start_single(&place, Counter::default()).await.unwrap();
+    let second = start_single(&place, Counter::default()).await.unwrap_err();
     assert!(second.to_string().contains("is already in use"), "{second}");
     let report = counter.handle().report();
     assert_eq!((report.mode, report.n, report.f, report.quorum), (outvote::Mode::Federated, 1, 0, 1));
     counter.stop().await;
     fs::write(folder.path().join("letter"), "dear Ada").unwrap();
-    let strangers = Embedded::open(folder.path(), Counter::default()).await.unwrap_err().to_string();
+    let strangers = start_single(folder.path(), Counter::default()).await.unwrap_err().to_string();
     assert!(strangers.contains("is not empty"), "{strangers}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn settings_from_code_replace_the_file_and_a_client_reads_the_typed_status() {
     let folder = tempfile::tempdir().unwrap();
-    let opened = Embedded::open_with(folder.path(), |home| {
+    let opened = start_single_with(folder.path(), |home| {
         let mut settings = Settings::load(&home.config())?;
         settings.blobs.capacity = 7;
         fs::write(home.config(), "[blobs]\ncapacity = -1").unwrap();
@@ -137,7 +138,7 @@ async fn a_port_that_is_taken_is_reported_with_its_setting() {
     let other = TcpListener::bind(any).unwrap();
     let taken = other.local_addr().unwrap();
     for (listen, http, key) in [(any, taken, "network.http"), (taken, any, "network.listen")] {
-        let opened = Embedded::open_with(folder.path(), |home| {
+        let opened = start_single_with(folder.path(), |home| {
             let mut config = Settings::default();
             (config.network.listen, config.network.http) = (listen, http);
             Ok(Node::with_settings(home, config, Box::new(Counter::default())))
@@ -151,11 +152,11 @@ async fn a_port_that_is_taken_is_reported_with_its_setting() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_replica_reports_its_lost_voting_state_and_does_not_start_over() {
     let folder = tempfile::tempdir().unwrap();
-    let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
+    let counter = start_single(folder.path(), Counter::default()).await.unwrap();
     assert_eq!(up(&counter.client().await.unwrap()).await, 1);
     counter.stop().await;
     fs::remove_dir_all(folder.path().join("data")).unwrap();
-    let lost = Embedded::open(folder.path(), Counter::default()).await.unwrap_err();
+    let lost = start_single(folder.path(), Counter::default()).await.unwrap_err();
     assert!(lost.to_string().contains("has lost this replica's voting state"), "{lost}");
     assert!(lost.to_string().contains("were left unchanged"), "{lost}");
 }
@@ -183,7 +184,7 @@ async fn an_edited_program_is_told_how_to_continue_after_a_crash() {
     let folder = tempfile::tempdir().unwrap();
     let place = folder.path().join("counter");
     let count_with = async |logic: &'static str| {
-        let counter = Embedded::open(&place, Named(logic)).await.unwrap();
+        let counter = start_single(&place, Named(logic)).await.unwrap();
         let count = up(&counter.client().await.unwrap()).await;
         counter.stop().await;
         count
@@ -195,7 +196,7 @@ async fn an_edited_program_is_told_how_to_continue_after_a_crash() {
     assert_eq!(count_with("old").await, 2);
     fs::write(&state, saved).unwrap();
 
-    let refusal = Embedded::open(&place, Named("new")).await.unwrap_err().to_string();
+    let refusal = start_single(&place, Named("new")).await.unwrap_err().to_string();
     assert!(refusal.contains("`Logic::named(\"old\")`"), "{refusal}");
     assert_eq!(count_with("old").await, 3);
     assert_eq!(count_with("new").await, 4);

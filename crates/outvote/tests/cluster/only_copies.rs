@@ -6,7 +6,8 @@ use crate::disks::copy;
 use crate::support::{Counter, assert_counts, count_up};
 use outvote::committee::ReplicaId;
 use outvote::protocol::Sequence;
-use outvote::{Cluster, Embedded, Mode, NodeDir, Snapshot};
+use outvote::replica::start_single;
+use outvote::{Cluster, Mode, NodeDir, Snapshot};
 use outvote_storage::{Change, LogEntry, StateOptions, StateStore, VotingStatus};
 use std::collections::BTreeMap;
 use std::fs;
@@ -39,14 +40,14 @@ async fn a_lost_state_is_rebuilt_from_a_log_that_has_all_blocks() {
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().join("data");
     for round in 0..3 {
-        let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
+        let counter = start_single(folder.path(), Counter::default()).await.unwrap();
         let client = counter.client().await.unwrap();
         assert_eq!((count_up(&client).await, count_up(&client).await), (2 * round + 1, 2 * round + 2));
         counter.stop().await;
         if round == 0 {
             corrupt(&state(&data));
             let rotten = fs::read(state(&data)).unwrap();
-            let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
+            let counter = start_single(folder.path(), Counter::default()).await.unwrap();
             counter.stop().await;
             assert!(fs::read(data.join("state.redb.damaged")).unwrap() == rotten, "not a byte is lost");
         } else {
@@ -88,7 +89,7 @@ async fn a_single_replica_recreates_the_certificates_that_its_log_has_lost() {
     let folder = tempfile::tempdir().unwrap();
     let home = NodeDir::new(folder.path().join("home"));
     for round in 0..2 {
-        let counter = Embedded::open(home.root(), Counter::default()).await.unwrap();
+        let counter = start_single(home.root(), Counter::default()).await.unwrap();
         let client = counter.client().await.unwrap();
         assert_eq!((count_up(&client).await, count_up(&client).await), (2 * round + 1, 2 * round + 2));
         counter.stop().await;
@@ -172,7 +173,7 @@ async fn a_single_replica_reports_lost_data_and_does_not_start_over() {
     for (what, harm, words) in harms {
         harm(&data, &early);
         let left = all_in(&data);
-        let refused = match Embedded::open(&home, Counter::default()).await {
+        let refused = match start_single(&home, Counter::default()).await {
             Err(refused) => refused.to_string().replace(std::path::MAIN_SEPARATOR, "/"),
             Ok(_) => panic!("{what}: it goes on as if nothing were wrong"),
         };

@@ -1,14 +1,15 @@
 //! Tests that nobody joins a cluster whose founder has switched off checkpoints.
 
 use crate::batching::Echo;
-use outvote::{CommitteeFile, Embedded, Mode, NodeDir, setup};
+use outvote::replica::start_single;
+use outvote::{CommitteeFile, Mode, NodeDir, setup};
 use outvote_node::Node;
 use std::fs;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_committee_without_checkpoints_is_refused_by_a_join_and_by_a_first_start() {
     let folder = tempfile::tempdir().unwrap();
-    let founder = Embedded::open(folder.path().join("ada"), Echo).await.unwrap();
+    let founder = start_single(folder.path().join("ada"), Echo).await.unwrap();
     let mut file: CommitteeFile = founder.handle().committee().clone();
     founder.stop().await;
     file.committee.demo = false;

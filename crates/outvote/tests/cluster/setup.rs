@@ -5,7 +5,7 @@ use crate::support::until;
 use outvote::committee::Member;
 use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;
-use outvote::replica::{Feed, Node, NodeDir, NodeHandle, RunningNode};
+use outvote::replica::{Feed, FeedError, Node, NodeDir, NodeHandle, RunningNode};
 use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity, Restore, SetupError};
 use outvote::transport::MemoryTransport;
 use outvote::{Application, CommitteeFile, KeyPair, Mode};
@@ -124,6 +124,8 @@ async fn four_peers_found_a_cluster_with_their_own_link_keys() {
     // A program repeats both calls at every start.
     assert_eq!(group.create(1).unwrap(), group.identities[1]);
     setup::join(&group.dir(1), &group.committee, group.mode, group.members()).unwrap();
+    // Its user has deleted a contact.
+    setup::join(&group.dir(1), &group.committee, group.mode, group.members().into_iter().skip(1)).unwrap();
     let nodes = group.start_all().await;
     assert_eq!(nodes[0].handle().machine_names(), ["peer-0", "peer-1", "peer-2", "peer-3"]);
     write(&nodes[0], "hello").await;
@@ -211,6 +213,7 @@ async fn a_fifth_peer_joins_a_running_cluster() {
     let committee = setup::committee_text(&group.dir(0)).unwrap().unwrap();
     setup::join(&group.dir(4), &committee, group.mode, group.members()).unwrap();
     nodes.push(group.start(4).await);
+    assert_eq!(next(&mut Feed::new(nodes[4].handle(), Cursor::START)).await, Err(FeedError::NotAMember));
     let request =
         MembershipChangeRequest { come: vec![newcomer.learner()], ..MembershipChangeRequest::default() };
     let change = nodes[0].handle().propose_change(request).unwrap();

@@ -5,7 +5,8 @@ use crate::disks::copy;
 use crate::support::{Counter, count_up};
 use outvote::application::Logic;
 use outvote::committee::ReplicaId;
-use outvote::{Answer, Application, Cluster, Context, Embedded, Mode, NodeDir, StateReader, StateWriter};
+use outvote::replica::start_single;
+use outvote::{Answer, Application, Cluster, Context, Mode, NodeDir, StateReader, StateWriter};
 use outvote_directory::start::Step;
 use outvote_directory::{Damage, Remedy, ReplicaFile};
 use outvote_node::probes::interrupt_start;
@@ -81,7 +82,7 @@ fn copy_of(original: &Path) -> (TempDir, NodeDir) {
 
 /// Returns the count after one more write.
 async fn run(home: &NodeDir, program: Program) -> u64 {
-    let replica = Embedded::open(home.root(), program).await.unwrap();
+    let replica = start_single(home.root(), program).await.unwrap();
     let count = count_up(&replica.client().await.unwrap()).await;
     replica.stop().await;
     count
@@ -89,7 +90,7 @@ async fn run(home: &NodeDir, program: Program) -> u64 {
 
 async fn used_directory() -> TempDir {
     let folder = tempfile::tempdir().unwrap();
-    let replica = Embedded::open(folder.path(), ORIGINAL).await.unwrap();
+    let replica = start_single(folder.path(), ORIGINAL).await.unwrap();
     let client = replica.client().await.unwrap();
     for count in 1..=WRITES {
         assert_eq!(count_up(&client).await, count);
@@ -212,7 +213,7 @@ async fn damage_to_each_file_means_what_the_list_of_files_says() {
         let (_folder, home) = copy_of(&original);
         spoil(&home, file);
         let refused =
-            Embedded::open(home.root(), Counter::default()).await.err().map(|error| error.to_string());
+            start_single(home.root(), Counter::default()).await.err().map(|error| error.to_string());
         assert!(refused.as_ref().is_some_and(|error| error.contains(file.name())), "{file}: {refused:?}");
     }
     let (_folder, home) = copy_of(&original);
@@ -221,7 +222,7 @@ async fn damage_to_each_file_means_what_the_list_of_files_says() {
     tolerated.filter(|file| *file != ReplicaFile::DamagedState).for_each(|file| spoil(&home, file));
     spoil(&home, ReplicaFile::CurrentCommittee);
     spoil(&home, ReplicaFile::MembershipGossip);
-    let replica = Embedded::open(home.root(), Counter::default()).await.unwrap();
+    let replica = start_single(home.root(), Counter::default()).await.unwrap();
     assert_eq!(count_up(&replica.client().await.unwrap()).await, 2);
     replica.stop().await;
     cluster.stop().await;

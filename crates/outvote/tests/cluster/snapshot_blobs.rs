@@ -3,8 +3,9 @@
 use crate::support::count_up;
 use outvote::application::Logic;
 use outvote::protocol::{Sequence, WallTime};
+use outvote::replica::start_single;
 use outvote::snapshot::{SnapshotError, SnapshotWriter};
-use outvote::{Answer, Application, Context, Embedded, NodeDir, Snapshot, StateReader, StateWriter};
+use outvote::{Answer, Application, Context, NodeDir, Snapshot, StateReader, StateWriter};
 use outvote_blobs::{BlobStore, Manifest};
 use outvote_ledger::KeptBlob;
 use outvote_node::StoppedReplica;
@@ -60,7 +61,7 @@ impl Application for Album {
 
 /// Creates a stopped replica that has all posted blobs.
 async fn create_replica(home: &Path) {
-    let replica = Embedded::open(home, Album).await.unwrap();
+    let replica = start_single(home, Album).await.unwrap();
     count_up(&replica.client().await.unwrap()).await;
     replica.stop().await;
     let mut store = BlobStore::open(home.join("data/blobs")).unwrap();
@@ -114,10 +115,10 @@ async fn blobs_are_restored_from_a_snapshot_and_their_loss_is_noticed() {
     // The operator forgot to copy the directory.
     fs::rename(&blobs, &aside).unwrap();
     assert_eq!(missing(snapshot.verify()), (3, empty));
-    assert_eq!(missing(Embedded::create_from(&new, &snapshot)), (3, empty));
+    assert_eq!(missing(snapshot.restore_single(&new)), (3, empty));
     assert!(!new.exists() && !blobs.exists());
     fs::rename(&aside, &blobs).unwrap();
-    Embedded::create_from(&new, &snapshot).unwrap();
+    snapshot.restore_single(&new).unwrap();
     assert_eq!(intact(&new), [true; 3]);
 
     // A failed restore leaves no state, so it can be repeated.

@@ -5,7 +5,8 @@ use crate::support::{Counter, count_of, count_up, error_of, until};
 use outvote::client::{ClientConfig, ClientError};
 use outvote::keys::sign_request;
 use outvote::protocol::{Blob, BoundedVec, Domain, Nonce, Operation, RequestBody};
-use outvote::{Client, Embedded, KeyPair, NodeDir, Snapshot};
+use outvote::replica::{RunningNode, start_single};
+use outvote::{Client, KeyPair, NodeDir, Snapshot};
 use outvote_ledger::SnapshotReader;
 use outvote_node::{StoppedReplica, seed_directories};
 use outvote_testkit::cannot_be_done_here;
@@ -17,7 +18,7 @@ use std::thread;
 
 /// Counts to three and stops the replica. Returns the key of the last client.
 async fn three(folder: &Path) -> Arc<KeyPair> {
-    let counter = Embedded::open(folder, Counter::default()).await.unwrap();
+    let counter = start_single(folder, Counter::default()).await.unwrap();
     let client = counter.client().await.unwrap();
     assert_eq!((count_up(&client).await, count_up(&client).await), (1, 2));
     let keys = Arc::new(KeyPair::generate().unwrap());
@@ -30,14 +31,14 @@ async fn three(folder: &Path) -> Arc<KeyPair> {
 }
 
 /// Signs the same request each time, which a client would not (R13).
-fn first_request(counter: &Embedded, keys: &KeyPair) -> outvote_types::Request {
+fn first_request(counter: &RunningNode, keys: &KeyPair) -> outvote_types::Request {
     let up = Operation { author: None, query: false, payload: Blob::new(b"up".to_vec()).unwrap() };
     let operations = BoundedVec::new(vec![up]).unwrap();
     let body = RequestBody { session: keys.public_key(), nonce: Nonce(1), operations };
     sign_request(keys, &Domain::clients(&counter.handle().committee().committee.cluster_id()), body)
 }
 
-async fn client_of(counter: &Embedded, keys: Arc<KeyPair>) -> Client {
+async fn client_of(counter: &RunningNode, keys: Arc<KeyPair>) -> Client {
     // Use the shortest deadline that a client allows.
     let tunables = ClientConfig { deadline_ms: 400, ..ClientConfig::default() };
     let builder = Client::builder(counter.handle().committee().clone()).identity(keys);
@@ -51,15 +52,15 @@ async fn a_users_application_continues_from_a_snapshot() {
     let [old, new, file] = ["old", "new", "counter.snapshot"].map(|name| folder.path().join(name));
     let keys = three(&old).await;
     let saved = Snapshot::save([&old], Counter::default, &file).unwrap();
-    let refused = Embedded::open(&old, Counter::default()).await.unwrap_err().to_string();
+    let refused = start_single(&old, Counter::default()).await.unwrap_err().to_string();
     assert!(refused.contains(".outvote-saved") && refused.contains("conflicting history"), "{refused}");
     let read = Snapshot::open(&file).unwrap();
     read.verify().unwrap();
     // Without blobs, the snapshot keeps the format that older programs read.
     assert!(fs::read(&file).unwrap().starts_with(b"outvote snapshot 1\n") && !read.blob_directory().exists());
     assert_eq!((read.application(), read.last_block()), (String::new(), saved.last_block()));
-    Embedded::create_from(&new, &read).unwrap();
-    let counter = Embedded::open(&new, Counter::default()).await.unwrap();
+    read.restore_single(&new).unwrap();
+    let counter = start_single(&new, Counter::default()).await.unwrap();
     let answered = counter.client().await.unwrap().query_stale("").await.unwrap();
     assert_eq!(count_of(&answered.answer), 3);
 
@@ -73,10 +74,10 @@ async fn a_users_application_continues_from_a_snapshot() {
 
     // The log lacks the earlier blocks, so only the snapshot has that state.
     fs::remove_file(new.join("data/state.redb")).unwrap();
-    let refused = Embedded::open(&new, Counter::default()).await.unwrap_err().to_string();
+    let refused = start_single(&new, Counter::default()).await.unwrap_err().to_string();
     assert!(refused.contains("Snapshot::restore") && refused.contains("were left unchanged"), "{refused}");
     read.restore(&NodeDir::new(&new)).unwrap();
-    let counter = Embedded::open(&new, Counter::default()).await.unwrap();
+    let counter = start_single(&new, Counter::default()).await.unwrap();
     assert_eq!(count_up(&counter.client().await.unwrap()).await, 5);
     counter.stop().await;
 }
@@ -98,7 +99,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
         ["old", "new", "counter.snapshot", "aside"].map(|name| folder.path().join(name));
     three(&old).await;
     let saved = Snapshot::save([&old], Counter::default, &file).unwrap();
-    Embedded::create_from(&new, &saved).unwrap();
+    saved.restore_single(&new).unwrap();
     let (home, data) = (NodeDir::new(&new), new.join("data"));
     let state = data.join("state.redb");
     let left = || {
@@ -140,7 +141,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
         all.map(|one| one.join().unwrap())
     });
     assert_eq!((restored.iter().filter(|done| **done).count(), left()), (1, vec!["state.redb".to_owned()]));
-    let counter = Embedded::open(&new, Counter::default()).await.unwrap();
+    let counter = start_single(&new, Counter::default()).await.unwrap();
     assert_eq!(count_up(&counter.client().await.unwrap()).await, 4);
     counter.stop().await;
 }
@@ -165,7 +166,7 @@ async fn a_failed_save_reports_its_cause_and_leaves_no_files() {
     }
     let text = refused(&small.join("nowhere/counter.snapshot"));
     assert!(text.contains("cannot write") && text.contains("check that the directory exists"), "{text}");
-    let counter = Embedded::open(&home, Counter::default()).await.unwrap();
+    let counter = start_single(&home, Counter::default()).await.unwrap();
     let text = refused(&file);
     assert!(text.contains("in use by process"), "{text}");
     counter.stop().await;
@@ -197,12 +198,12 @@ async fn empty_blocks_do_not_count_as_pending_requests() {
     three(folder.path()).await;
     let third = stopped().executed();
 
-    let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
+    let counter = start_single(folder.path(), Counter::default()).await.unwrap();
     until("a new view begins", || *counter.handle().last_executed().borrow() > third.0).await;
     counter.stop().await;
     assert!(stopped().certified() > third && stopped().is_idle_since(third.1));
 
-    let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
+    let counter = start_single(folder.path(), Counter::default()).await.unwrap();
     count_up(&counter.client().await.unwrap()).await;
     counter.stop().await;
     assert!(!stopped().is_idle_since(third.1));

@@ -3,6 +3,7 @@
 use crate::support::{PATIENCE, until};
 use outvote::codec::Codec;
 use outvote::prelude::*;
+use outvote::replica::start_single;
 use outvote::{Answer, Snapshot};
 use std::time::{Duration, Instant};
 
@@ -119,7 +120,7 @@ async fn a_timer_fires_on_an_idle_cluster_with_a_replica_cut_off() {
 async fn a_snapshot_keeps_timers_and_is_not_initialized_again() {
     let folder = tempfile::tempdir().unwrap();
     let [old, new, file] = ["old", "new", "clock.snapshot"].map(|name| folder.path().join(name));
-    let replica = Embedded::open(&old, Clock("ada").into_application()).await.unwrap();
+    let replica = start_single(&old, Clock("ada").into_application()).await.unwrap();
     let clock = replica.client().await.unwrap().typed::<Clock>();
     let pending = clock.execute(Command::Set(HOUR, 0)).await.unwrap();
     // This one fires before or after the move, depending on the machine's speed.
@@ -127,8 +128,8 @@ async fn a_snapshot_keeps_timers_and_is_not_initialized_again() {
     replica.stop().await;
 
     let snapshot = Snapshot::save([&old], || Clock("ada").into_application(), &file).unwrap();
-    Embedded::create_from(&new, &snapshot).unwrap();
-    let replica = Embedded::open(&new, Clock("bob").into_application()).await.unwrap();
+    snapshot.restore_single(&new).unwrap();
+    let replica = start_single(&new, Clock("bob").into_application()).await.unwrap();
     let clock = replica.client().await.unwrap().typed::<Clock>();
     until_logged(&clock, "ada!").await;
     assert_eq!(clock.execute(Command::Cancel(pending)).await.unwrap(), 1);

@@ -10,5 +10,6 @@ mod peers;
 mod absence;
 mod embedding;
 mod faults;
+mod friends;
 mod in_memory;
 mod moving;

@@ -3,6 +3,7 @@
 use crate::codec::Codec;
 use crate::schema::Tracer;
 use crate::state_machine::StateMachine;
+use crate::table::changes::{CHANGES, REVISIONS};
 use crate::table::{Key, Table};
 use outvote_application::schema::{Shape, TableShape};
 
@@ -28,6 +29,9 @@ impl TableList {
         let mut shape = TableShape::new(K::key_shape().0, value, tracer.types);
         shape.former = former;
         self.tables.push((table.name(), shape));
+        if table.is_tracked && !self.tables.iter().any(|(name, _)| *name == CHANGES.name()) {
+            self.add(CHANGES).add(REVISIONS);
+        }
         self
     }
 }

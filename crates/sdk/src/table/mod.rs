@@ -1,6 +1,7 @@
 //! Typed, ordered tables in the replicated state. Start with [`Table`].
 
 mod bounds;
+mod changes;
 mod checks;
 mod iter;
 mod key;
@@ -8,6 +9,7 @@ mod list;
 mod upgrades;
 
 pub use bounds::{KeyPrefix, KeyRange};
+pub use changes::Changes;
 pub(crate) use checks::Checks;
 pub use iter::Iter;
 pub use key::{AsKey, Key};
@@ -65,7 +67,7 @@ impl ReadState for StateWriter<'_> {
 /// Entries are sorted by key, and tuples by their first component, then their second, and so on.
 /// See [`Key`] for the key types. Values may be of any serde type, and [`codec`](crate::codec)
 /// lists the changes to that type that keep old data readable. For a single value, use `()` as the
-/// key.
+/// key. Make a table [`tracked`](Self::tracked) if apps keep a copy of it.
 ///
 /// # Failures
 ///
@@ -92,6 +94,7 @@ impl ReadState for StateWriter<'_> {
 pub struct Table<K, V> {
     name: &'static str,
     former: [Option<Former<V>>; MAX_UPGRADES],
+    is_tracked: bool,
     types: PhantomData<fn() -> (K, V)>,
 }
 
@@ -107,7 +110,7 @@ impl<K: Key, V: Codec> Table<K, V> {
             assert!(name.as_bytes()[index] != 0, "a table's name must not contain a zero byte");
             index += 1;
         }
-        Self { name, former: [None; MAX_UPGRADES], types: PhantomData }
+        Self { name, former: [None; MAX_UPGRADES], is_tracked: false, types: PhantomData }
     }
 
     /// Returns the table's name.
@@ -157,12 +160,18 @@ impl<K: Key, V: Codec> Table<K, V> {
                     state.reader().reject("unwritable-table", &message);
                 }
             }
+            if self.is_tracked {
+                changes::record(state, self.name, bytes[..key_length].to_vec());
+            }
         });
     }
 
     /// Removes the entry for `key`. Does nothing if there is none.
     pub fn remove(&self, state: &mut StateWriter<'_>, key: &(impl AsKey<K> + ?Sized)) {
         self.with_key(key, |key| {
+            if self.is_tracked && state.get(key).is_some() {
+                changes::record(state, self.name, key.clone());
+            }
             state.delete(key);
             if self.active_format(self.checked(state)) > 1 {
                 state.delete(&format_key(self.name, key));

@@ -3,7 +3,7 @@
 use crate::codec::CodecError;
 use crate::state_machine::StateMachine;
 use crate::typed_client::execute::PendingCommand;
-use outvote_client::{ClientError, ExecuteError, Rejected, SignedResponseError, WatchError};
+use outvote_client::{ClientError, ExecuteError, OutboxError, Rejected, SignedResponseError, WatchError};
 use std::fmt;
 
 /// The reason why a command or query of the state machine `M` returned no result.
@@ -61,6 +61,12 @@ pub enum CallError<M: StateMachine> {
     /// The replicas have another [`QUERY_VERSION`](StateMachine::QUERY_VERSION) than this client.
     #[error("the application's types have changed; build this client with the same types as the replicas")]
     TypesChanged,
+    /// A `Peer` has stopped before the command was confirmed. Do not send the command again.
+    #[error("the peer has stopped; the command is stored, and will be sent when the peer is opened again")]
+    Postponed,
+    /// A `Peer` could not store the command, or could not learn its outcome.
+    #[error(transparent)]
+    Outbox(OutboxError),
 }
 
 impl<M: StateMachine> From<ExecuteError> for CallError<M> {

@@ -13,7 +13,8 @@ pub use cursor::{Cursor, ParseCursorError};
 pub use error::CallError;
 pub use execute::{PendingCommand, TypedExecution};
 pub use proof::ProvenResponse;
-pub(crate) use results::{decode_output, decode_response, encode_checked};
+pub(crate) use results::decode_response;
+pub use results::{decode_output, encode_checked};
 pub use subscription::{Event, Subscription, SubscriptionError};
 pub use watch::TypedWatch;
 

@@ -1,12 +1,13 @@
 //! The app's SQLite database, from which it displays the conversation.
 
-use crate::Result;
-use outvote::Cursor;
-use rusqlite::Connection;
+use crate::{Result, network::Key};
+use rusqlite::{Connection, params};
 use std::path::Path;
 
-/// The key of a message's author, and the text.
-pub(super) type Message = ([u8; 32], String);
+/// The time at which a message was written, and its author.
+pub(super) type Id = (i64, Key);
+/// A message's new text, or `None` if its author has deleted it.
+pub(super) type Change = (Id, Option<String>);
 
 pub(super) struct History(Connection);
 
@@ -15,30 +16,29 @@ impl History {
         let database = Connection::open(directory.join("history.sqlite"))?;
         database.execute_batch(
             "PRAGMA journal_mode = WAL;
-             CREATE TABLE IF NOT EXISTS feed (id INTEGER PRIMARY KEY, cursor TEXT);
-             CREATE TABLE IF NOT EXISTS messages (author BLOB, text TEXT);",
+             CREATE TABLE IF NOT EXISTS cursor (id PRIMARY KEY, text);
+             CREATE TABLE IF NOT EXISTS messages (time, author, text, PRIMARY KEY (time, author));",
         )?;
         Ok(Self(database))
     }
 
-    pub(super) fn cursor(&self) -> Result<Cursor> {
-        let text: Option<String> = self.0.query_row("SELECT max(cursor) FROM feed", (), |row| row.get(0))?;
-        Ok(text.map_or(Ok(Cursor::START), |text| text.parse())?)
+    pub(super) fn cursor(&self) -> Result<outvote::Cursor> {
+        let text: Option<String> = self.0.query_row("SELECT max(text) FROM cursor", (), |row| row.get(0))?;
+        Ok(text.map(|text| text.parse()).transpose()?.unwrap_or_default())
     }
 
-    /// One transaction stores the messages and the cursor, so a crash loses and repeats nothing.
-    pub(super) fn add(&mut self, messages: Vec<Message>, cursor: Cursor) -> Result<()> {
+    pub(super) fn apply(&mut self, changes: Vec<Change>, cursor: outvote::Cursor) -> Result<()> {
         let transaction = self.0.transaction()?;
-        transaction.execute("REPLACE INTO feed VALUES (0, ?)", [cursor.to_string()])?;
-        for message in messages {
-            transaction.execute("INSERT INTO messages VALUES (?, ?)", message)?;
+        transaction.execute("REPLACE INTO cursor VALUES (0, ?)", [cursor.to_string()])?;
+        for ((time, author), text) in changes {
+            transaction.execute("REPLACE INTO messages VALUES (?, ?, ?)", params![time, author, text])?;
         }
         Ok(transaction.commit()?)
     }
 
-    pub(super) fn messages(&self) -> Result<Vec<Message>> {
-        let mut select = self.0.prepare("SELECT author, text FROM messages ORDER BY rowid")?;
-        let rows = select.query_map((), |row| row.try_into())?;
+    pub(super) fn messages(&self) -> Result<Vec<(Id, String)>> {
+        let mut select = self.0.prepare("SELECT * FROM messages WHERE text NOT NULL ORDER BY 1, 2")?;
+        let rows = select.query_map((), |row| Ok(((row.get(0)?, row.get(1)?), row.get(2)?)))?;
         Ok(rows.collect::<rusqlite::Result<_>>()?)
     }
 }

@@ -1,4 +1,4 @@
-//! Grows or restores the directory of an `Embedded` replica. That replica picks free local ports at
+//! Grows or restores the directory of an embedded replica. That replica picks free local ports at
 //! each start, so its settings have port 0, and its committee file has the ports of its last run.
 
 use super::replica_dir::ReplicaDir;
@@ -9,7 +9,8 @@ use crate::common::files;
 use crate::common::output::note;
 use crate::hooks::Hooks;
 use outvote::membership::Learner;
-use outvote::{Embedded, Node, NodeError};
+use outvote::replica::start_single_with;
+use outvote::{Node, NodeError};
 use outvote_node::{DataLock, Settings, succession};
 use outvote_session::handovers::with_handovers;
 
@@ -36,7 +37,7 @@ pub(super) fn run_without_address(dir: &ReplicaDir, hooks: &dyn Hooks) -> Result
     let application = hooks.application(&dir.home, None)?;
     let node = Node::with_settings(dir.home.clone(), Settings::load(&dir.home.config())?, application);
     multi_thread_runtime()?.block_on(async {
-        let replica = Embedded::open_with(root, |_| Ok(node)).await.map_err(Failure::failed)?;
+        let replica = start_single_with(root, |_| Ok(node)).await.map_err(Failure::failed)?;
         let result = commit_first_block(dir, replica.handle()).await;
         replica.stop().await;
         result

@@ -1,0 +1,214 @@
+//! The handle: opening a peer, sending commands, and stopping.
+
+use super::directory::{blocking, has_joined, prepare};
+use super::people::People;
+use super::sending::{Job, answer_of, outbox};
+use super::supervisor::{Phase, Running, State, Supervisor, until_running};
+use super::transports::{ByPerson, NoNetwork};
+use super::{Card, GroupKind, PeerError};
+use crate::Health;
+use outvote_client::{ClientError, Connector, SessionKey};
+use outvote_crypto::KeyPair;
+use outvote_ledger::InitialState;
+use outvote_node::{NodeDir, NodeHandle};
+use outvote_sdk::client::{decode_output, encode_checked};
+use outvote_sdk::codec::Codec;
+use outvote_sdk::{CallError, ClientExt as _, StateMachine};
+use outvote_transport::Transport;
+use outvote_types::PublicKey;
+use std::fmt;
+use std::marker::PhantomData;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use tokio::runtime::Handle;
+use tokio::sync::{mpsc, oneshot, watch};
+
+/// The commands that may wait to be stored. Further callers of `send` wait for their turn.
+const JOBS_MAX: usize = 64;
+
+/// One user's part in a group that shares the state machine `M`. [The module](super) has an example.
+///
+/// The same calls serve a voter, a friend without a vote, one whose program is ahead of or behind
+/// the others', and one who has given up a vote. People are always named by the key that they have
+/// passed to [`open`](Self::open). No call blocks the runtime.
+///
+/// Cloning is cheap. The peer stops when its last handle is dropped, but await [`stop`](Self::stop)
+/// before the program exits.
+pub struct Peer<M> {
+    pub(super) inner: Arc<Inner>,
+    machine: PhantomData<fn() -> M>,
+}
+
+pub(super) struct Inner {
+    pub(super) dir: NodeDir,
+    pub(super) me: PublicKey,
+    pub(super) initial_state: InitialState,
+    pub(super) people: People,
+    pub(super) phase: watch::Sender<Phase>,
+    pub(super) state: watch::Receiver<State>,
+    pub(super) runtime: Handle,
+    /// Held while an invitation is installed.
+    pub(super) joining: Mutex<()>,
+    card: Card,
+    key: SessionKey,
+    jobs: mpsc::Sender<Job>,
+}
+
+impl<M: StateMachine> Peer<M> {
+    /// Opens the peer that keeps its files in `directory`, and creates that on first use. A peer
+    /// that has founded or joined a group continues in it, even if nobody else is online.
+    ///
+    /// `key` is the user's own Ed25519 key, which the state machine sees as `context.author`. It is
+    /// never stored, and only one device may use it in a group. `transport` is asked for streams to
+    /// the other users' keys. [`transport`](super::transport) makes one from a function.
+    ///
+    /// # Errors
+    /// Fails if the directory is unusable, is in use, or belongs to another key or application.
+    pub async fn open(
+        directory: impl Into<PathBuf>,
+        machine: M,
+        key: KeyPair,
+        transport: impl Transport,
+    ) -> Result<Self, PeerError> {
+        let dir = NodeDir::new(directory);
+        let me = key.public_key();
+        let key = Arc::new(key);
+        let preparing = blocking({
+            let dir = dir.clone();
+            let key = Arc::clone(&key);
+            move || {
+                let application = machine.into_application();
+                let card = prepare(&dir, &key, &application)?;
+                Ok((card, InitialState::of(&application), has_joined(&dir), application))
+            }
+        });
+        let (card, initial_state, has_joined, application) = preparing.await?;
+        let key: SessionKey = key;
+        let people = People::default();
+        let phase = watch::Sender::new(if has_joined { Phase::Running } else { Phase::Unjoined });
+        let (publisher, state) =
+            watch::channel(State { health: Some(Health::NotJoined), ..State::default() });
+        let (jobs, waiting) = mpsc::channel(JOBS_MAX);
+        let supervisor = Supervisor {
+            dir: dir.clone(),
+            key: Arc::clone(&key),
+            connector: Connector::new(ByPerson { transport, people: people.clone(), me }),
+            people: people.clone(),
+            phase: phase.subscribe(),
+            state: publisher,
+        };
+        let runtime = Handle::current();
+        runtime.spawn(supervisor.run(Box::new(application), waiting));
+        if has_joined {
+            until_running(state.clone()).await?;
+        }
+        let joining = Mutex::default();
+        let inner = Inner { dir, me, initial_state, people, phase, state, runtime, joining, card, key, jobs };
+        Ok(Self { inner: Arc::new(inner), machine: PhantomData })
+    }
+
+    /// Opens a peer that is its group's only voter and uses no network, like an embedded database.
+    /// It tolerates no fault. Once there are friends, [`open`](Self::open) it with a transport, and
+    /// [`propose`](Self::propose) them.
+    ///
+    /// # Errors
+    /// Fails like `open`, or if the directory has lost its only copy of the data.
+    pub async fn open_alone(
+        directory: impl Into<PathBuf>,
+        machine: M,
+        key: KeyPair,
+    ) -> Result<Self, PeerError> {
+        let peer = Self::open(directory, machine, key, NoNetwork).await?;
+        if peer.running().is_err() {
+            peer.found_as(GroupKind::CrashTolerant, &[peer.card()]).await?;
+        }
+        Ok(peer)
+    }
+
+    /// Returns this user's public key.
+    #[must_use]
+    pub fn key(&self) -> PublicKey {
+        self.inner.me
+    }
+
+    /// Returns the card with which others give this peer a vote. A peer gets a new card when it is
+    /// opened after a restore, with an empty directory, or after it has given up its vote.
+    #[must_use]
+    pub fn card(&self) -> Card {
+        self.inner.card.clone()
+    }
+
+    /// Stores a command on disk, and returns its output once the group has executed it.
+    ///
+    /// The command is executed exactly once, after this peer's earlier ones, even if you drop this
+    /// future or the program is killed in the meantime. The call waits for as long as the group
+    /// cannot write, and the [events](Self::events) say why. Never send a command again because it
+    /// takes long.
+    ///
+    /// # Errors
+    /// Fails if the state machine rejects the command, or if it cannot be stored. After
+    /// [`CallError::Postponed`], the command is stored, and is sent when the peer is opened again.
+    pub async fn send(&self, command: M::Command) -> Result<M::Output, CallError<M>> {
+        let command = encode_checked(&command).map_err(CallError::Encode)?;
+        let (outcome, finished) = oneshot::channel();
+        self.inner.jobs.send(Job { command, outcome }).await.map_err(|_| ClientError::Closed)?;
+        let outcome = finished.await.map_err(|_| CallError::Postponed)?.map_err(CallError::Outbox)?;
+        decode_output(&answer_of(&outcome))
+    }
+
+    /// Returns the commands that are stored but not confirmed yet, oldest first, so that a screen
+    /// can show them after a restart. It leaves out any that this program cannot decode.
+    ///
+    /// # Errors
+    /// Fails if their file cannot be read.
+    pub async fn pending(&self) -> Result<Vec<M::Command>, PeerError> {
+        let outbox = outbox(&self.inner.dir, Arc::clone(&self.inner.key));
+        let stored = blocking(move || Ok(outbox.waiting()?)).await?;
+        Ok(stored.iter().filter_map(|bytes| Codec::from_bytes(bytes).ok()).collect())
+    }
+
+    /// Runs a query that sees every confirmed command, and returns the voters' verified response.
+    ///
+    /// # Errors
+    /// Fails if the state machine returns an error, or if too few voters respond in time.
+    pub async fn query(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
+        let client = self.running().map(|running| running.client).map_err(|error| match error {
+            PeerError::NotJoined => {
+                ClientError::TooFewReachable { reached: 0, needed: 1, details: error.to_string() }
+            }
+            _ => ClientError::Closed,
+        })?;
+        client.typed::<M>().query_latest(query).await
+    }
+
+    /// Returns the handle of this peer's replica, for its detailed status.
+    ///
+    /// # Errors
+    /// Fails if the peer has no group yet, or has stopped.
+    pub fn replica(&self) -> Result<NodeHandle, PeerError> {
+        Ok(self.running()?.node)
+    }
+
+    /// Stops the peer for all of its handles, and waits until its directory is free. This saves the
+    /// state, so that an updated program has no commands of the previous one left to execute.
+    pub async fn stop(&self) {
+        self.inner.phase.send_replace(Phase::Stopped);
+        drop(self.inner.state.clone().wait_for(|state| state.end.is_some()).await);
+    }
+
+    pub(super) fn running(&self) -> Result<Running, PeerError> {
+        self.inner.state.borrow().running()
+    }
+}
+
+impl<M> Clone for Peer<M> {
+    fn clone(&self) -> Self {
+        Self { inner: Arc::clone(&self.inner), machine: PhantomData }
+    }
+}
+
+impl<M> fmt::Debug for Peer<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Peer").field("key", &self.inner.me).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,55 @@
+//! One handle for a peer-to-peer app that has its own connections, keys and database.
+//!
+//! Every user of the app opens a [`Peer`]. A few of them, the *voters*, agree on the order of the
+//! commands, and outvote a voter that lies. The same code serves those who have no vote.
+//!
+//! ```no_run
+//! use outvote::peer::{Card, Event};
+//! use outvote::{KeyPair, prelude::*, transport::Transport};
+//!
+//! # async fn run<Chat>(chat: Chat, key: KeyPair, transport: impl Transport, cards: Vec<Card>)
+//! # -> Result<(), Box<dyn std::error::Error>>
+//! # where Chat: StateMachine<Command = String, Query = Cursor, Response = Changes<u64, String>, Error = ()> {
+//! let me = Peer::open("replica", chat, key, transport).await?;
+//! // Once: the founder collects each voter's `card()`. The others pass the invitation to `join`.
+//! let invitation = me.found(&cards).await?;
+//!
+//! me.send("hello".into()).await?;
+//! let mut events = me.events(Cursor::START);
+//! while let Some(event) = events.next().await {
+//!     match event {
+//!         Event::Data { rows, cursor } => println!("store {rows:?} together with {cursor}"),
+//!         Event::Health(health) => println!("{health}"),
+//!         Event::Liar { who, .. } => println!("{} has lied", who.to_hex()),
+//!         Event::Proposal(change) => println!("approve {change:?}?"),
+//!         Event::Failed(error) => return Err(error.into()),
+//!     }
+//! }
+//! # Ok(()) }
+//! ```
+//!
+//! In the repository, `docs/existing-app.md` adds a `Peer` to a messenger, and
+//! `docs/reference/peer.md` covers changes of the voters, lost disks and updates.
+
+mod card;
+mod directory;
+mod error;
+mod events;
+mod group;
+mod handle;
+mod invitation;
+mod liars;
+mod people;
+mod reading;
+mod recovery;
+mod sending;
+mod supervisor;
+mod transports;
+
+pub use card::Card;
+pub use error::PeerError;
+pub use events::{Event, Events};
+pub use group::Proposal;
+pub use handle::Peer;
+pub use invitation::{GroupKind, Invitation};
+pub use transports::transport;

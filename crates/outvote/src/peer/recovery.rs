@@ -1,0 +1,80 @@
+//! The calls for a bad day: backing up, restoring and rebuilding.
+
+use super::directory::{blocking, has_joined};
+use super::{Peer, PeerError};
+use crate::setup::steps::{back_up_with, backup_options};
+use crate::setup::{Restore, SetupError};
+use outvote_ledger::Application;
+use outvote_node::backup::is_backup;
+use outvote_node::{NodeDir, RebuildError, new_directory, rebuild_state};
+use outvote_sdk::StateMachine;
+use std::path::PathBuf;
+
+impl<M: StateMachine> Peer<M> {
+    /// Saves this voter's state and its replica's keys in the directory `to`, which must be new,
+    /// empty or an earlier backup. The backup is not encrypted. It has neither the user's key nor
+    /// your database, which the events can fill again.
+    ///
+    /// # Errors
+    /// Fails if `to` is unsuitable, or if this peer has no vote and therefore nothing to save.
+    pub async fn back_up(&self, to: impl Into<PathBuf>) -> Result<(), PeerError> {
+        self.replica()?.place().ok_or(PeerError::NotAVoter(self.key()))?;
+        let dir = self.inner.dir.clone();
+        let to = to.into();
+        blocking(move || {
+            back_up_with(&dir, &to, backup_options(&dir, None), || Err(PeerError::Stopped)).map(drop)
+        })
+        .await
+    }
+
+    /// Brings back a voter that has lost its disk, from a backup, or that has lost only the folder
+    /// `data`, without one. Call it while the peer is stopped, and [`open`](Self::open) it
+    /// afterwards. The other voters then give it its vote back by themselves.
+    ///
+    /// After a lost disk without a backup, `open` an empty directory and [`join`](Self::join) again.
+    /// The peer can read and write at once, and a voter can [`propose`](Self::propose) its new card.
+    ///
+    /// # Errors
+    /// Fails if the directory still has its data or belongs to another replica, if the backup is
+    /// damaged, or if the group has no other voter.
+    pub async fn restore(
+        directory: impl Into<PathBuf>,
+        machine: M,
+        backup: Option<PathBuf>,
+    ) -> Result<(), PeerError> {
+        let dir = NodeDir::new(directory);
+        blocking(move || {
+            let mut restore = Restore::new(&dir);
+            if let Some(backup) = backup {
+                // The app may have opened a peer on the new disk before its user chose the backup.
+                if is_backup(&backup) && dir.link_key().exists() && !has_joined(&dir) {
+                    new_directory::abandon(dir.root())?;
+                }
+                restore = restore.backup(backup);
+            }
+            Ok(restore.run(machine.into_application()).map(drop)?)
+        })
+        .await
+    }
+
+    /// Computes a stopped voter's state again from its commands, after a bug has made the voters'
+    /// states differ. `machine` returns the corrected state machine, with the same logic name.
+    ///
+    /// Every voter must do this before any of them opens its peer again. Recent commands may get
+    /// other results, so every app must then empty its copy of the rows, and read the events from
+    /// [`Cursor::START`](crate::Cursor::START).
+    ///
+    /// # Errors
+    /// Fails if the peer is running or lacks old commands, or if the state machine does not
+    /// reproduce the last state on which a quorum agreed. The directory then keeps its state.
+    pub async fn rebuild(directory: impl Into<PathBuf>, machine: impl Fn() -> M) -> Result<(), PeerError> {
+        let dir = NodeDir::new(directory);
+        let applications = [(); 2].map(|()| Box::new(machine().into_application()) as Box<dyn Application>);
+        blocking(move || match rebuild_state(&dir, applications, |_, _| {}, |_| true) {
+            Ok(_) => Ok(()),
+            Err(RebuildError::Home(error)) => Err(error.into()),
+            Err(refused @ RebuildError::Refused(_)) => Err(SetupError::Refused(refused.to_string()).into()),
+        })
+        .await
+    }
+}

@@ -1,0 +1,178 @@
+//! The task that owns a peer's replica, and publishes everything that its handles and events need.
+
+use super::directory::blocking;
+use super::group::proposals;
+use super::people::People;
+use super::sending::{Job, Sender};
+use super::{PeerError, Proposal, liars};
+use crate::Health;
+use crate::single::start_checked;
+use outvote_client::{Client, Connector, SessionKey};
+use outvote_ledger::Application;
+use outvote_node::{Node, NodeDir, NodeError, NodeHandle, RunningNode, Settings};
+use outvote_types::{Evidence, PublicKey};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+
+/// The pause after a look at the replica's status, which changes with every block.
+const STATUS_PAUSE: Duration = Duration::from_millis(100);
+
+/// The phase that the peer's handles want it to be in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Phase {
+    Unjoined,
+    Running,
+    Stopped,
+}
+
+/// The parts of a peer that has joined a group.
+#[derive(Clone)]
+pub(super) struct Running {
+    pub(super) node: NodeHandle,
+    pub(super) client: Client,
+}
+
+#[derive(Default)]
+pub(super) struct State {
+    pub(super) running: Option<Running>,
+    pub(super) health: Option<Health>,
+    /// One proof against each person who has lied.
+    pub(super) liars: BTreeMap<PublicKey, Evidence>,
+    /// The proposals that this peer has yet to approve.
+    pub(super) proposals: Vec<Proposal>,
+    /// Set once the peer has stopped and its directory is free, with the failure if there was one.
+    pub(super) end: Option<Option<Arc<NodeError>>>,
+}
+
+impl State {
+    pub(super) fn running(&self) -> Result<Running, PeerError> {
+        match &self.end {
+            None => self.running.clone().ok_or(PeerError::NotJoined),
+            Some(failure) => Err(failure.clone().map_or(PeerError::Stopped, PeerError::Replica)),
+        }
+    }
+}
+
+/// Waits until the peer has started or ended.
+pub(super) async fn until_running(mut state: watch::Receiver<State>) -> Result<Running, PeerError> {
+    let state = state.wait_for(|state| state.running.is_some() || state.end.is_some()).await;
+    state.map_err(|_| PeerError::Stopped)?.running()
+}
+
+pub(super) struct Supervisor {
+    pub(super) dir: NodeDir,
+    pub(super) key: SessionKey,
+    pub(super) connector: Connector,
+    pub(super) people: People,
+    pub(super) phase: watch::Receiver<Phase>,
+    pub(super) state: watch::Sender<State>,
+}
+
+impl Supervisor {
+    /// Runs until the replica fails, or until the handles ask for a stop or are all dropped.
+    pub(super) async fn run(self, application: Box<dyn Application>, jobs: mpsc::Receiver<Job>) {
+        let sender = Sender::start(&self.dir, Arc::clone(&self.key), jobs, self.state.subscribe());
+        let result = match sender {
+            Ok(sender) => {
+                let result = self.serve(application).await;
+                sender.stop().await;
+                result
+            }
+            Err(error) => Err(error),
+        };
+        let failure = result.err().map(|error| match error {
+            PeerError::Replica(error) => error,
+            other => Arc::new(NodeError::Config {
+                path: self.dir.root().into(),
+                line: 0,
+                message: other.to_string(),
+            }),
+        });
+        self.state.send_modify(|state| {
+            state.running = None;
+            state.end = Some(failure);
+        });
+    }
+
+    async fn serve(&self, application: Box<dyn Application>) -> Result<(), PeerError> {
+        let mut phase = self.phase.clone();
+        if !phase
+            .wait_for(|phase| *phase != Phase::Unjoined)
+            .await
+            .is_ok_and(|phase| *phase == Phase::Running)
+        {
+            return Ok(());
+        }
+        let mut node = self.start(application).await?;
+        let handle = node.handle().clone();
+        let result = tokio::select! {
+            () = async { drop(phase.wait_for(|phase| *phase == Phase::Stopped).await) } => Ok(()),
+            error = node.failure() => Err(error.into()),
+            result = self.publish(handle) => result,
+        };
+        node.stop().await;
+        result
+    }
+
+    async fn start(&self, application: Box<dyn Application>) -> Result<RunningNode, PeerError> {
+        let dir = self.dir.clone();
+        let people = self.people.clone();
+        let node = blocking(move || {
+            // The invitation comes first, because its names were checked when the peer joined.
+            people.on_committee(&dir.load_committee()?);
+            let settings = Settings::load(&dir.config())?;
+            Ok(Node::with_settings(dir, settings, application))
+        });
+        Ok(start_checked(node.await?.connector(self.connector.clone())).await?)
+    }
+
+    /// Keeps the state up to date.
+    async fn publish(&self, node: NodeHandle) -> Result<(), PeerError> {
+        self.people.on_committee(node.committee());
+        let people = self.people.clone();
+        let builder = node.client_builder().on_change(move |latest| people.on_committee(&latest.file));
+        let client = builder.identity(Arc::clone(&self.key)).connect_lazy()?;
+        let running = Running { node, client };
+        self.state.send_modify(|state| {
+            state.running = Some(running.clone());
+            state.health = None;
+        });
+        tokio::join!(
+            self.follow_health(&running.client),
+            self.follow_replica(&running.node),
+            liars::ask_voters(&running, &self.people, &self.state),
+        );
+        Ok(())
+    }
+
+    async fn follow_health(&self, client: &Client) {
+        let mut changes = Health::watch(client);
+        while let Some(mut health) = changes.next().await {
+            health.who_mut().iter_mut().for_each(|key| *key = self.people.owner(*key));
+            self.state.send_modify(|state| state.health = Some(health));
+        }
+    }
+
+    async fn follow_replica(&self, node: &NodeHandle) {
+        let mut reports = node.reports();
+        let mut known = None;
+        loop {
+            let status = node.status();
+            let current = (node.committee(), status.changes, status.evidence, status.former_evidence);
+            if known.as_ref() != Some(&current) {
+                let (committee, changes, ..) = &current;
+                self.people.on_committee(committee);
+                self.people.on_proposals(changes);
+                self.state.send_modify(|state| state.proposals = proposals(node, &self.people));
+                liars::record(&node.status(), node, &self.people, &self.state);
+                known = Some(current);
+            }
+            tokio::time::sleep(STATUS_PAUSE).await;
+            if reports.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+}
