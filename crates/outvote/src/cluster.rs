@@ -12,7 +12,7 @@ use outvote_types::{Member, Mode, Parameters, PublicKey, Quorum, ReplicaId, salt
 use ports::Ports;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tempfile::TempDir;
 
@@ -156,9 +156,9 @@ impl ClusterBuilder {
     #[must_use]
     #[cfg(feature = "http")]
     pub fn routes(mut self, make: impl Fn(&NodeHandle) -> crate::AppRoutes + Send + Sync + 'static) -> Self {
-        let make = Arc::new(make);
+        let make = std::sync::Arc::new(make);
         self.routes = Box::new(move |node| {
-            let make = Arc::clone(&make);
+            let make = make.clone();
             node.routes(move |handle| make(handle))
         });
         self

@@ -105,6 +105,7 @@
 //! | Run one replica on each machine | `Program` in the crate `outvote-operator`, or [`replica`] to start it from your own code |
 //! | Use your own connections instead of TCP ports | [`transport`] |
 //! | Found a cluster, join, back up and restore from your own code | [`setup`] |
+//! | Show why writes are paused | [`Health`] |
 //! | Copy results into your own database | [`Feed`](replica::Feed) |
 //! | Serve browsers | `Program::web_api` in `outvote-operator`, and `packages/client` in the repository |
 //! | Change your types or add a command later | [`codec`] and [`StateMachine::is_enabled`] |

@@ -15,6 +15,7 @@ const NAME_BYTES_MAX: usize = 64;
 impl NodeDir {
     /// Returns the path of the file that names the application. It is in `config/`, which operators
     /// back up, or in `data/` if `config/` was read-only.
+    #[doc(hidden)]
     #[must_use]
     pub fn application_file(&self) -> PathBuf {
         let [usual, other] =
@@ -39,6 +40,7 @@ impl NodeDir {
     ///
     /// # Errors
     /// Fails if the file cannot be written.
+    #[doc(hidden)]
     pub fn set_application(&self, name: &str) -> Result<(), NodeError> {
         let note = |path: PathBuf| {
             let written = atomic_file::replace(&path, name.as_bytes(), 0o644);

@@ -59,6 +59,7 @@ impl NodeDir {
     /// Returns the path of the file with the current committee and its proofs. This is
     /// [`NodeDir::committee`] at first, and `data/committee.toml` once the members or their
     /// addresses have changed.
+    #[doc(hidden)]
     #[must_use]
     pub fn present_committee(&self) -> PathBuf {
         LoadedMembership::load(self).map_or_else(|_| self.committee(), |roster| roster.path)
@@ -93,6 +94,7 @@ impl NodeDir {
 
     /// Returns true if [`NodeDir::note_address`] has been called for this directory. Older versions
     /// did not call it.
+    #[doc(hidden)]
     #[must_use]
     pub fn has_address(&self) -> bool {
         self.address_file().exists()

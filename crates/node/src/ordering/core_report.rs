@@ -5,7 +5,7 @@ use super::reachability::Reachability;
 use crate::process::{
     AuditRecord, Clock, EvidenceStatus, Forgery, Identity, ReplicaStatus, ReplyPolicy, SharedStatus, Status,
 };
-use outvote_replica::{Note, Record, Replica, Status};
+use outvote_replica::{Note, Record, Replica};
 use outvote_types::evidence::Charge;
 use outvote_types::{Evidence, ReplicaId, WallTime, encode};
 use std::sync::Arc;
@@ -161,7 +161,7 @@ fn dated_ahead(report: &Status, me: ReplicaId, committed: WallTime) -> Option<u6
     (committed.0 > now_us.saturating_add(DATED_AHEAD_MIN_US)).then_some(committed.0)
 }
 
-fn fill(own: &mut ReplicaStatus, status: &Status, behaviour: &str, me: ReplicaId) {
+fn fill(own: &mut ReplicaStatus, status: &outvote_replica::Status, behaviour: &str, me: ReplicaId) {
     own.reachable = true;
     own.leader = status.leader == me;
     own.view = status.view.0;

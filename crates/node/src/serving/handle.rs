@@ -173,6 +173,7 @@ impl NodeHandle {
     }
 
     /// Returns the name of each member's machine, in committee order. An unknown name is empty.
+    #[doc(hidden)]
     #[must_use]
     pub fn machine_names(&self) -> Vec<String> {
         self.state.changes.known().addresses.file_of(&self.committee().committee).1
@@ -199,6 +200,7 @@ impl NodeHandle {
     }
 
     /// Like `place`, but returns 65535 if this node is not a member.
+    #[doc(hidden)]
     #[must_use]
     pub fn me(&self) -> ReplicaId {
         self.state.identity().me
@@ -297,6 +299,7 @@ impl NodeHandle {
     /// Returns a receiver that tracks this replica's last executed block. Blocks are numbered as in
     /// messages to clients: from this cluster's first block, without the offset of
     /// [`NodeHandle::origin`].
+    #[doc(hidden)]
     #[must_use]
     pub fn last_executed(&self) -> watch::Receiver<Sequence> {
         self.state.status.executed()

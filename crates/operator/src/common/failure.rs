@@ -134,7 +134,7 @@ impl From<SetupError> for Failure {
     fn from(error: SetupError) -> Self {
         match error {
             SetupError::Directory(error) => error.into(),
-            SetupError::Refused(_) => Self::usage(error),
+            SetupError::Refused(..) => Self::usage(error),
             other => Self::failed(other),
         }
     }

@@ -3,7 +3,7 @@
 use super::directory::{blocking, has_joined};
 use super::{Peer, PeerError};
 use crate::setup::steps::{back_up_with, backup_options};
-use crate::setup::{Restore, SetupError};
+use crate::setup::{Refusal, Restore, SetupError};
 use outvote_ledger::Application;
 use outvote_node::backup::is_backup;
 use outvote_node::{NodeDir, RebuildError, new_directory, rebuild_state};
@@ -73,7 +73,9 @@ impl<M: StateMachine> Peer<M> {
         blocking(move || match rebuild_state(&dir, applications, |_, _| {}, |_| true) {
             Ok(_) => Ok(()),
             Err(RebuildError::Home(error)) => Err(error.into()),
-            Err(refused @ RebuildError::Refused(_)) => Err(SetupError::Refused(refused.to_string()).into()),
+            Err(refused @ RebuildError::Refused(_)) => {
+                Err(SetupError::Refused(Refusal::InvalidInput, refused.to_string()).into())
+            }
         })
         .await
     }

@@ -1,6 +1,6 @@
 //! Backs up a running or stopped replica.
 
-use super::{SetupError, files};
+use super::{Refusal, SetupError, files};
 use outvote_ledger::Application;
 use outvote_node::backup::{self, Cause, Options, Summary};
 use outvote_node::{BackupConfig, DataDir, NodeDir, Settings};
@@ -45,9 +45,10 @@ pub fn back_up(
 ) -> Result<BackupSummary, SetupError> {
     if !files::exists(&dir.committee())? {
         let root = dir.root().display();
-        return Err(SetupError::Refused(format!(
-            "{root} has no replica that has joined a cluster; check the path"
-        )));
+        return Err(SetupError::Refused(
+            Refusal::NoReplica,
+            format!("{root} has no replica that has joined a cluster; check the path"),
+        ));
     }
     let options = backup_options(dir, Settings::load(&dir.config())?.backup.as_ref());
     back_up_with(dir, to.as_ref(), options, || Ok(Box::new(application) as _)).map(BackupSummary)

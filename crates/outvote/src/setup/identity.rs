@@ -1,6 +1,6 @@
 //! A replica's public identity, and its one-line form.
 
-use super::SetupError;
+use super::{Refusal, SetupError};
 use outvote_node::Learner;
 use outvote_session::committee_file::{is_address, is_machine_name};
 use outvote_types::{Member, PublicKey};
@@ -78,7 +78,10 @@ impl FromStr for PublicIdentity {
     fn from_str(text: &str) -> Result<Self, SetupError> {
         parse(text.trim()).ok_or_else(|| {
             let remedy = "pass the exact text that `PublicIdentity::to_string` returned";
-            SetupError::Refused(format!("the text is not a replica's public identity; {remedy}"))
+            SetupError::Refused(
+                Refusal::InvalidInput,
+                format!("the text is not a replica's public identity; {remedy}"),
+            )
         })
     }
 }

@@ -1,6 +1,6 @@
 //! Installs a cluster's committee file in a replica directory.
 
-use super::{SetupError, files};
+use super::{Refusal, SetupError, files};
 use outvote_node::{NodeDir, NodeError, atomic_file};
 use outvote_session::{CommitteeFile, check_parameters};
 use outvote_types::{Member, Mode};
@@ -25,26 +25,31 @@ pub fn join(
     mode: Mode,
     trusted: impl IntoIterator<Item = Member>,
 ) -> Result<(), SetupError> {
-    let refused =
-        |reason: String| SetupError::Refused(format!("this replica did not join, because {reason}"));
+    let refused = |refusal, reason: String| {
+        SetupError::Refused(refusal, format!("this replica did not join, because {reason}"))
+    };
     let (file, lineage) = CommitteeFile::parse_with_lineage(committee)
-        .map_err(|error| SetupError::Refused(error.to_string()))?;
+        .map_err(|error| SetupError::Refused(Refusal::InvalidInput, error.to_string()))?;
     let keys = dir.keys()?;
     let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
     let trusted: Vec<Member> = trusted.into_iter().chain([own]).collect();
     let members = &file.committee.members;
     if file.committee.demo {
-        return Err(refused("the cluster is a demo, in which anybody can make a replica lie".into()));
+        return Err(refused(
+            Refusal::Demo,
+            "the cluster is a demo, in which anybody can make a replica lie".into(),
+        ));
     }
     if file.committee.mode != mode {
         let found = file.committee.mode.name();
-        return Err(refused(format!(
-            "the cluster has the mode {found} instead of {}. Ask its founder why",
-            mode.name()
-        )));
+        return Err(refused(
+            Refusal::OtherMode(file.committee.mode),
+            format!("the cluster has the mode {found} instead of {}. Ask its founder why", mode.name()),
+        ));
     }
     if members.iter().any(|one| *one != own && one.keys().iter().any(|key| own.keys().contains(key))) {
         return Err(refused(
+            Refusal::UsedKey,
             "the cluster knows one of its keys from another replica directory. If that directory is lost, \
              restore a backup into an empty one, or let the members replace that replica by one with new keys"
                 .into(),
@@ -57,21 +62,27 @@ pub fn join(
             // The replica has joined this committee before, and the caller's contacts have changed.
             return Ok(());
         }
-        return Err(refused(format!(
-            "member {index} of the committee, with the link key {}, is not among the trusted ones. Get that \
+        return Err(refused(
+            Refusal::UntrustedMember(members[index].link_key),
+            format!(
+                "member {index} of the committee, with the link key {}, is not among the trusted ones. Get that \
              member's public identity from its owner. If it is your own, from a directory that is lost, use \
              `setup::Restore`",
-            members[index].link_key.to_hex()
-        )));
+                members[index].link_key.to_hex()
+            ),
+        ));
     }
     if files::exists(&dir.committee())? {
         let installed = dir.load_committee()?.committee;
         if installed.cluster_id() != file.committee.cluster_id() {
             let root = dir.root().display();
-            return Err(refused(format!(
-                "{root} belongs to another cluster. If you have called `found` again, pass the original committee \
+            return Err(refused(
+                Refusal::OtherCluster,
+                format!(
+                    "{root} belongs to another cluster. If you have called `found` again, pass the original committee \
                  from `setup::committee_text`. Otherwise, create a directory for each cluster"
-            )));
+                ),
+            ));
         }
         if lineage.committee(installed.epoch()) != Some(&installed) {
             // The directory knows a later committee.
@@ -81,11 +92,14 @@ pub fn join(
         && members.contains(&own)
         && let Some(missing) = trusted.iter().find(|one| !members.contains(one))
     {
-        return Err(refused(format!(
-            "the new cluster leaves out the trusted member with the link key {}. Ask its founder why, and \
+        return Err(refused(
+            Refusal::MissingMember(missing.link_key),
+            format!(
+                "the new cluster leaves out the trusted member with the link key {}. Ask its founder why, and \
              trust only the members that the group has agreed on",
-            missing.link_key.to_hex()
-        )));
+                missing.link_key.to_hex()
+            ),
+        ));
     }
     install(dir, &file, committee)
 }
@@ -94,7 +108,7 @@ pub fn join(
 pub(crate) fn install(dir: &NodeDir, file: &CommitteeFile, committee: &str) -> Result<(), SetupError> {
     if !files::exists(&dir.committee())? {
         check_parameters(&file.committee.parameters)
-            .map_err(|error| SetupError::Refused(error.to_string()))?;
+            .map_err(|error| SetupError::Refused(Refusal::InvalidInput, error.to_string()))?;
     }
     let path = dir.committee();
     Ok(atomic_file::replace(&path, committee.as_bytes(), 0o644)

@@ -40,7 +40,7 @@ mod restore;
 mod restore_source;
 
 pub use backup::{BackupSummary, back_up};
-pub use error::SetupError;
+pub use error::{Refusal, SetupError};
 pub use identity::PublicIdentity;
 pub(crate) use joining::install;
 pub use joining::{committee_text, join};

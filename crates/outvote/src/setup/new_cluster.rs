@@ -1,6 +1,6 @@
 //! Creates the committee file of a new cluster.
 
-use super::{PublicIdentity, SetupError};
+use super::{PublicIdentity, Refusal, SetupError};
 use crate::cluster::salt;
 use outvote_ledger::{Application, InitialState};
 use outvote_session::{CommitteeFile, MemberEntry};
@@ -64,11 +64,11 @@ impl NewCluster {
             |one: &PublicIdentity| MemberEntry { member: one.member(), address: one.learner.address.clone() };
         let file =
             CommitteeFile::create_in(mode, members.iter().map(entry).collect(), salt, is_demo, parameters)
-                .map_err(|error| SetupError::Refused(error.to_string()))?;
+                .map_err(|error| SetupError::Refused(Refusal::InvalidInput, error.to_string()))?;
         for (index, address) in file.addresses.iter().enumerate() {
             if file.addresses[..index].iter().any(|earlier| earlier.eq_ignore_ascii_case(address)) {
                 let message = format!("two members have the address {address}; give each replica its own");
-                return Err(SetupError::Refused(message));
+                return Err(SetupError::Refused(Refusal::InvalidInput, message));
             }
         }
         let names: Vec<String> = members.iter().map(|one| one.name().into()).collect();

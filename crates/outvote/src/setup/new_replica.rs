@@ -1,7 +1,7 @@
 //! Creates a replica directory.
 
 use super::identity::is_name;
-use super::{PublicIdentity, SetupError, files};
+use super::{PublicIdentity, Refusal, SetupError, files};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Application;
 use outvote_node::new_directory::{self, NewDirectory};
@@ -121,7 +121,10 @@ impl NewReplica {
     fn check(&self) -> Result<(), SetupError> {
         if !self.name.is_empty() && !is_name(&self.name) {
             let rule = "a replica's name must be one word of at most 64 bytes, without @";
-            return Err(SetupError::Refused(format!("{:?} cannot be used, because {rule}", self.name)));
+            return Err(SetupError::Refused(
+                Refusal::InvalidInput,
+                format!("{:?} cannot be used, because {rule}", self.name),
+            ));
         }
         self.address.as_deref().map_or(Ok(()), check_address)
     }
@@ -131,9 +134,12 @@ pub(super) fn check_address(address: &str) -> Result<(), SetupError> {
     let is_unreachable =
         address.ends_with(":0") || address.parse().is_ok_and(|one: SocketAddr| one.ip().is_unspecified());
     if !is_address(address) || address.contains('@') || is_unreachable {
-        return Err(SetupError::Refused(format!(
-            "other replicas cannot connect to {address:?}; pass HOST:PORT, such as ada.example.org:4100"
-        )));
+        return Err(SetupError::Refused(
+            Refusal::InvalidInput,
+            format!(
+                "other replicas cannot connect to {address:?}; pass HOST:PORT, such as ada.example.org:4100"
+            ),
+        ));
     }
     Ok(())
 }
@@ -145,12 +151,15 @@ pub(super) fn check_link_key(
     given: Option<PublicKey>,
 ) -> Result<(), SetupError> {
     if given.is_some_and(|given| given != identity.member().link_key) {
-        return Err(SetupError::Refused(format!(
-            "the replica in {} has the link key {}, and keys are never overwritten; pass that key, or choose \
+        return Err(SetupError::Refused(
+            Refusal::OtherKeys,
+            format!(
+                "the replica in {} has the link key {}, and keys are never overwritten; pass that key, or choose \
              another directory",
-            dir.root().display(),
-            identity.member().link_key.to_hex()
-        )));
+                dir.root().display(),
+                identity.member().link_key.to_hex()
+            ),
+        ));
     }
     Ok(())
 }

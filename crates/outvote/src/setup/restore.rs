@@ -3,7 +3,7 @@
 use super::new_replica::{check_address, check_link_key, identity_in, newest_rules};
 use super::restoration::Restoration;
 use super::restore_source::OpenedBackup;
-use super::{PublicIdentity, SetupError, files};
+use super::{PublicIdentity, Refusal, SetupError, files};
 use outvote_crypto::KeyPair;
 use outvote_directory::Reason;
 use outvote_directory::restore::{Next, Question, RollCall, Step, decide};
@@ -115,19 +115,34 @@ fn plan(restoration: &mut Restoration, dir: &NodeDir) -> Result<Vec<Step>, Setup
             Err(refusal) => break Some(refusal.reason),
         }
     };
-    let explanation = match reason {
-        Some(Reason::IsBackup) => "it is a backup. Restore it into a new directory",
-        Some(Reason::OtherReplica) => "it has other keys than the backup. Restore into a new directory",
-        Some(Reason::NothingToRestore) => "it has no replica. Pass a backup with `Restore::backup`",
-        Some(Reason::OtherProgram) => "the backup belongs to another application. Use that application",
-        Some(Reason::HasData) => "its replica still has its data. Start that replica instead",
-        Some(Reason::OnlyCopyLost | Reason::NobodyToRejoin) => {
-            "its cluster has no other replica to rejoin. Start a successor cluster, as docs/recovery.md \
-             describes"
+    let (refusal, explanation) = match reason {
+        Some(Reason::IsBackup) => (Refusal::InvalidInput, "it is a backup. Restore it into a new directory"),
+        Some(Reason::OtherReplica) => {
+            (Refusal::OtherKeys, "it has other keys than the backup. Restore into a new directory")
         }
-        _ => "it is switching to a successor cluster. Finish that switch with the program that began it",
+        Some(Reason::NothingToRestore) => {
+            (Refusal::NoReplica, "it has no replica. Pass a backup with `Restore::backup`")
+        }
+        Some(Reason::OtherProgram) => {
+            (Refusal::OtherApplication, "the backup belongs to another application. Use that application")
+        }
+        Some(Reason::HasData) => {
+            (Refusal::HasData, "its replica still has its data. Start that replica instead")
+        }
+        Some(Reason::OnlyCopyLost | Reason::NobodyToRejoin) => (
+            Refusal::NeedsSuccessor,
+            "its cluster has no other replica to rejoin. Start a successor cluster, as docs/recovery.md \
+             describes",
+        ),
+        _ => (
+            Refusal::NeedsSuccessor,
+            "it is switching to a successor cluster. Finish that switch with the program that began it",
+        ),
     };
-    Err(SetupError::Refused(format!("{} was not restored, because {explanation}", dir.root().display())))
+    Err(SetupError::Refused(
+        refusal,
+        format!("{} was not restored, because {explanation}", dir.root().display()),
+    ))
 }
 
 /// The members would reject a change that brings a key back.
@@ -138,7 +153,7 @@ fn check_unused(dir: &NodeDir, key: PublicKey) -> Result<(), SetupError> {
         || lineage.base().former_keys.contains(&key)
     {
         let message = "the cluster has had this link key before, so nothing was changed. Pass a new key";
-        return Err(SetupError::Refused(message.into()));
+        return Err(SetupError::Refused(Refusal::UsedKey, message.into()));
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Checks a backup, or a plain copy of `config` and `keys`, and turns it into a replica directory.
 
-use super::{SetupError, files};
+use super::{Refusal, SetupError, files};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_directory::ReplicaFile;
 use outvote_directory::restore::{Contents, Source};
@@ -140,7 +140,10 @@ impl RestoreSource {
         let address = moved.map_or(address, String::from);
         if address.is_empty() {
             let remedy = "Pass it to `Restore::address`";
-            return Err(SetupError::Refused(format!("this backup records no address. {remedy}")));
+            return Err(SetupError::Refused(
+                Refusal::InvalidInput,
+                format!("this backup records no address. {remedy}"),
+            ));
         }
         if files::exists(&self.home.consensus_key())?
             && consensus_keys(&self.home)?.first() != Some(&self.key)
@@ -180,11 +183,14 @@ pub fn is_restored_entry(name: &str) -> bool {
 
 fn check_settings(home: &NodeDir) -> Result<(), SetupError> {
     if !files::exists(&home.committee())? {
-        return Err(SetupError::Refused(format!(
-            "{} has no config/committee.toml. Pass a backup, or a directory with copies of the replica's \
+        return Err(SetupError::Refused(
+            Refusal::NoReplica,
+            format!(
+                "{} has no config/committee.toml. Pass a backup, or a directory with copies of the replica's \
              `config` and `keys`",
-            home.root().display()
-        )));
+                home.root().display()
+            ),
+        ));
     }
     Settings::load(&home.config())?;
     Ok(home.lineage().map(drop)?)

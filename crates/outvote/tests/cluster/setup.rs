@@ -6,7 +6,7 @@ use outvote::committee::Member;
 use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;
 use outvote::replica::{Feed, FeedError, Node, NodeDir, NodeHandle, RunningNode};
-use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity, Restore, SetupError};
+use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity, Refusal, Restore, SetupError};
 use outvote::transport::MemoryTransport;
 use outvote::{Application, CommitteeFile, KeyPair, Mode};
 use std::fmt::Debug;
@@ -25,7 +25,7 @@ fn peer_key(seed: u8) -> KeyPair {
 
 #[track_caller]
 fn assert_refused<T: Debug>(result: Result<T, SetupError>, reason: &str) {
-    assert!(matches!(&result, Err(SetupError::Refused(text)) if text.contains(reason)), "{result:?}");
+    assert!(matches!(&result, Err(SetupError::Refused(_, text)) if text.contains(reason)), "{result:?}");
 }
 
 /// Replicas that have founded a cluster, but do not run yet.
@@ -180,7 +180,8 @@ fn a_replica_joins_only_one_cluster_and_only_with_the_expected_mode_and_members(
     // A founder must not be able to give different parts of the group different clusters.
     let part = [group.create(3).unwrap(), group.identities[0].clone()];
     let split = NewCluster::new(&part).mode(group.mode).found(&notes()).unwrap();
-    assert_refused(setup::join(&newcomer, &split, group.mode, group.members()), "leaves out");
+    let refused = setup::join(&newcomer, &split, group.mode, group.members());
+    assert!(matches!(refused, Err(SetupError::Refused(Refusal::MissingMember(_), _))), "{refused:?}");
     assert_eq!(setup::committee_text(&newcomer).unwrap(), None);
 
     let second = NewCluster::new(&group.identities).mode(Mode::Federated).found(&notes()).unwrap();

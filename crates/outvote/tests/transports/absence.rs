@@ -111,6 +111,7 @@ async fn dials_in_a_minute(friends: &[Friend]) -> usize {
     friends.iter().map(|friend| friend.transport.dials.load(SeqCst)).max().unwrap()
 }
 
+// Faults: F-N24
 #[tokio::test(start_paused = true)]
 async fn an_absent_friend_is_dialled_a_few_times_a_minute_and_her_return_is_noticed_at_once() {
     let peers = Peers::new(4, Mode::Byzantine);

@@ -127,3 +127,15 @@ async fn other_tasks_run_between_the_events_of_a_backlog() {
     }
     peers.stop_all().await;
 }
+
+#[test]
+#[ignore = "slow"]
+fn an_app_without_http_compiles_no_http_server() {
+    let arguments = "tree --frozen -p outvote --no-default-features --edges normal,build --prefix none";
+    let output = std::process::Command::new(env!("CARGO")).args(arguments.split(' ')).output().unwrap();
+    let crates = String::from_utf8(output.stdout).unwrap();
+    assert!(crates.contains("\noutvote-node "), "{}", String::from_utf8_lossy(&output.stderr));
+    for name in ["axum", "hyper", "prometheus-client"] {
+        assert!(!crates.contains(&format!("\n{name} ")), "{name} is compiled");
+    }
+}
