@@ -57,8 +57,8 @@ pub enum FeedError {
 /// machine, and includes concealed commands. Show your users only the parts that they may see.
 ///
 /// The feed delivers a block's events only after the other replicas have confirmed their results.
-/// While it cannot, it says why every five seconds, with an error after which you may call it again.
-/// Rejected commands, queries and the commands of timers are not included.
+/// While it cannot, it says why every five seconds, with an error after which you may call it
+/// again. Rejected commands, queries and the commands of timers are not included.
 ///
 /// Store each event's cursor in the same transaction as its effects. After any crash, a feed from
 /// the stored cursor then misses and repeats nothing.

@@ -110,8 +110,8 @@ impl Snapshot {
     }
 }
 
-/// Starts a replica. If it is its cluster's only one, waits until it can execute commands, and fails
-/// if it never will, because no peer can help it.
+/// Starts a replica. If it is its cluster's only one, waits until it can execute commands, and
+/// fails if it never will, because no peer can help it.
 pub(crate) async fn start_checked(node: Node) -> Result<RunningNode, NodeError> {
     let mut approving = node.approving_rules();
     let mut node = node.start().await?;
@@ -194,8 +194,8 @@ fn create_directory(dir: &Path) -> Result<Lock, ClusterError> {
     }
 }
 
-/// Keeps other starts away from the committee file until the result is dropped. By then, the replica
-/// has its own lock.
+/// Keeps other starts away from the committee file until the result is dropped. By then, the
+/// replica has its own lock.
 fn lock_directory(dir: &Path) -> Result<Lock, ClusterError> {
     let lock = Lock::for_path(dir)?;
     if matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) || DataDir::is_locked(dir).unwrap_or(false) {

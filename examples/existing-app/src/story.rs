@@ -92,7 +92,8 @@ async fn start_devices(
     Ok(devices)
 }
 
-/// Waits until each of these devices has messages with all these times, and returns their histories.
+/// Waits until each of these devices has messages with all these times, and returns their
+/// histories.
 async fn until_all_have(devices: &[PathBuf], times: &[i64]) -> Result<Vec<Vec<(Id, String)>>> {
     let databases = devices.iter().map(|directory| History::open(directory)).collect::<Result<Vec<_>>>()?;
     let has_all =

@@ -6,7 +6,7 @@ use std::fs;
 use std::process::Command;
 
 const GUIDE: &str = include_str!("../../../docs/existing-app.md");
-const CHANGED_LINES_MAX: usize = 150;
+const CHANGED_LINES_MAX: usize = 75;
 
 /// Returns the first code block after `marker`, without its fences.
 fn block_after(marker: &str) -> &'static str {
@@ -58,9 +58,11 @@ fn the_diff_of_the_guide_turns_one_version_into_the_other_and_is_short() {
 }
 
 #[test]
-fn the_guide_shows_the_tested_adapters() {
-    assert_eq!(block_after("### TCP"), include_str!("adapters/tcp.rs"));
-    assert_eq!(block_after("### libp2p"), include_str!("adapters/libp2p.rs"));
+fn the_manual_shows_the_tested_upgrade_and_adapters() {
+    assert_eq!(block_after("src/upgrade.rs)"), include_str!("../src/upgrade.rs"));
+    let adapters = include_str!("../../../docs/reference/adapters.md");
+    assert!(adapters.contains(include_str!("adapters/tcp.rs")));
+    assert!(adapters.contains(include_str!("adapters/libp2p.rs")));
 }
 
 #[test]

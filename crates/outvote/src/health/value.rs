@@ -9,9 +9,9 @@ const SHORT_KEY_DIGITS: usize = 8;
 
 /// Whether a cluster executes new commands, and who must act if it does not.
 ///
-/// `who` holds the members' link keys, which stay the same across membership changes, or the people's
-/// keys in the events of a [`Peer`](crate::Peer). `needed` of these members must act. If there are
-/// several obstacles, this names the first one to remove.
+/// `who` holds the members' link keys, which stay the same across membership changes, or the
+/// people's keys in the events of a [`Peer`](crate::Peer). `needed` of these members must act. If
+/// there are several obstacles, this names the first one to remove.
 ///
 /// The value comes from the replicas' own reports, which are not proven. Show it to people, but
 /// base no decision about data on it.
@@ -24,8 +24,9 @@ pub enum Health {
     Writable,
     /// Too many members are offline, or cannot be reached from here.
     NeedsOnline { who: Vec<PublicKey>, needed: usize },
-    /// No quorum runs the same application logic, or the same release of Outvote. If `who` is empty,
-    /// this program differs from the members': its release is older, or it cannot read their data.
+    /// No quorum runs the same application logic, or the same release of Outvote. If `who` is
+    /// empty, this program differs from the members': its release is older, or it cannot read their
+    /// data.
     NeedsUpdate { who: Vec<PublicKey>, needed: usize },
     /// These members were updated before they had executed the last blocks of the previous program.
     /// They must run that program once more.

@@ -20,7 +20,8 @@ const SUFFIX: &str = ".outvote.alt:4100";
 /// A peer's public keys, which the founder of a group or the proposer of a new voter needs.
 ///
 /// Send or store it with serde, or as one line of text with `to_string` and `parse`. Its owner has
-/// signed it, so anybody may pass it on. Check that [`key`](Self::key) is the friend that you expect.
+/// signed it, so anybody may pass it on. Check that [`key`](Self::key) is the friend that you
+/// expect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Card(pub(super) PublicIdentity);

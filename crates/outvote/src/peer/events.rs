@@ -17,7 +17,8 @@ use tokio::sync::{mpsc, watch};
 pub enum Event<K, V> {
     /// Rows have changed. Store them and the cursor in one transaction.
     Data {
-        /// Each row's key and current value, which replaces any earlier one. `None` removes the row.
+        /// Each row's key and current value, which replaces any earlier one. `None` removes the
+        /// row.
         rows: Vec<(K, Option<V>)>,
         /// The position from which to continue after a restart.
         cursor: Cursor,
@@ -65,12 +66,13 @@ impl<K, V> fmt::Debug for Events<K, V> {
 
 impl<M: StateMachine<Query: Send, Response: Send, Error: Send>> Peer<M> {
     /// Streams every change of a [tracked](crate::Table::tracked) table since `from`, together with
-    /// the group's health, its liars and its proposals. Use [`Cursor::START`] for an empty database.
+    /// the group's health, its liars and its proposals. Use [`Cursor::START`] for an empty
+    /// database.
     ///
     /// The rows come from the state machine's own query, which returns
-    /// [`Table::changes`](crate::Table::changes) and decides what each caller may see. Enough voters
-    /// confirm each page that one of them is honest. The stream has no gaps, however long this peer
-    /// was away. A row that has changed several times in the meantime arrives only once.
+    /// [`Table::changes`](crate::Table::changes) and decides what each caller may see. Enough
+    /// voters confirm each page that one of them is honest. The stream has no gaps, however long
+    /// this peer was away. A row that has changed several times in the meantime arrives only once.
     pub fn events<K: Send + 'static, V: Send + 'static>(&self, from: Cursor) -> Events<K, V>
     where
         M: StateMachine<Query = Cursor, Response = Changes<K, V>>,
@@ -78,8 +80,9 @@ impl<M: StateMachine<Query: Send, Response: Send, Error: Send>> Peer<M> {
         self.events_of(from, identity, Some)
     }
 
-    /// Like [`events`](Self::events), for a state machine with several queries. `query` asks for the
-    /// changes since a cursor, and `changes` finds them in the response. Keep one cursor per query.
+    /// Like [`events`](Self::events), for a state machine with several queries. `query` asks for
+    /// the changes since a cursor, and `changes` finds them in the response. Keep one cursor per
+    /// query.
     pub fn events_of<K: Send + 'static, V: Send + 'static>(
         &self,
         from: Cursor,

@@ -58,10 +58,12 @@ impl<M: StateMachine> Peer<M> {
     ///
     /// `voters` are the friends whom you trust with a vote. Take them from your own contacts,
     /// because a dishonest founder could give itself several votes under other keys. If you vote in
-    /// a new group, all of them must vote too, so that the founder cannot split them into two groups.
+    /// a new group, all of them must vote too, so that the founder cannot split them into two
+    /// groups.
     ///
     /// # Errors
-    /// Fails if the group has other voters or is of another kind, or if this peer has another group.
+    /// Fails if the group has other voters or is of another kind, or if this peer has another
+    /// group.
     pub async fn join(
         &self,
         invitation: &Invitation,
@@ -108,7 +110,8 @@ impl<M: StateMachine> Peer<M> {
     /// `join` get one. A new card of a current voter replaces that voter's lost replica.
     ///
     /// The other voters get an [`Event::Proposal`](super::Event::Proposal). The change takes effect
-    /// once a quorum has approved it, and the new voters, who must have joined, have copied the state.
+    /// once a quorum has approved it, and the new voters, who must have joined, have copied the
+    /// state.
     ///
     /// # Errors
     /// Fails if this peer has no vote, if too few voters would remain, or if too many would change.
@@ -184,8 +187,8 @@ fn voters_in(committee: &Committee, people: &People) -> Vec<PublicKey> {
     committee.members.iter().map(|member| people.owner(member.link_key)).collect()
 }
 
-/// Returns the open proposals that this peer may approve and has not. It leaves out those that would
-/// give a person two votes.
+/// Returns the open proposals that this peer may approve and has not. It leaves out those that
+/// would give a person two votes.
 pub(super) fn proposals(node: &NodeHandle, people: &People) -> Vec<Proposal> {
     let committee = &node.committee().committee;
     let Some(me) = node.place() else { return Vec::new() };

@@ -26,7 +26,8 @@ use tokio::sync::{mpsc, oneshot, watch};
 /// The commands that may wait to be stored. Further callers of `send` wait for their turn.
 const JOBS_MAX: usize = 64;
 
-/// One user's part in a group that shares the state machine `M`. [The module](super) has an example.
+/// One user's part in a group that shares the state machine `M`. [The module](super) has an
+/// example.
 ///
 /// The same calls serve a voter, a friend without a vote, one whose program is ahead of or behind
 /// the others', and one who has given up a vote. People are always named by the key that they have

@@ -9,7 +9,8 @@
 //!
 //! # async fn run<Chat>(chat: Chat, key: KeyPair, transport: impl Transport, cards: Vec<Card>)
 //! # -> Result<(), Box<dyn std::error::Error>>
-//! # where Chat: StateMachine<Command = String, Query = Cursor, Response = Changes<u64, String>, Error = ()> {
+//! # where Chat: StateMachine<Command = String, Query = Cursor,
+//! #     Response = Changes<u64, String>, Error = ()> {
 //! let me = Peer::open("replica", chat, key, transport).await?;
 //! // Once: the founder collects each voter's `card()`. The others pass the invitation to `join`.
 //! let invitation = me.found(&cards).await?;

@@ -89,7 +89,8 @@ fn ensure_other_version<M: StateMachine>(error: CallError<M>) -> Result<(), Peer
 /// Returns the position in this group's changes at which to start.
 ///
 /// A feed's cursor counts blocks, and a predecessor may have had changes that its successor lacks.
-/// Both start again from the beginning, which is harmless because each row replaces its earlier copy.
+/// Both start again from the beginning, which is harmless because each row replaces its earlier
+/// copy.
 fn resolve(from: Cursor, running: &Running) -> Result<Cursor, PeerError> {
     let changes_of = |cluster: Digest| Digest::of_parts(&[b"outvote-changes/1", &cluster.0]);
     let cluster = running.node.committee().committee.cluster_id();

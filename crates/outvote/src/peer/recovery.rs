@@ -31,8 +31,9 @@ impl<M: StateMachine> Peer<M> {
     /// `data`, without one. Call it while the peer is stopped, and [`open`](Self::open) it
     /// afterwards. The other voters then give it its vote back by themselves.
     ///
-    /// After a lost disk without a backup, `open` an empty directory and [`join`](Self::join) again.
-    /// The peer can read and write at once, and a voter can [`propose`](Self::propose) its new card.
+    /// After a lost disk without a backup, `open` an empty directory and [`join`](Self::join)
+    /// again. The peer can read and write at once, and a voter can [`propose`](Self::propose) its
+    /// new card.
     ///
     /// # Errors
     /// Fails if the directory still has its data or belongs to another replica, if the backup is

@@ -14,7 +14,8 @@ use tokio::sync::{mpsc, oneshot, watch};
 /// The pause after a failed delivery.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// An encoded command. If `outcome` is dropped, the command is stored, and waits for the next start.
+/// An encoded command. If `outcome` is dropped, the command is stored, and waits for the next
+/// start.
 pub(super) struct Job {
     pub(super) command: Vec<u8>,
     pub(super) outcome: oneshot::Sender<Result<Outcome, OutboxError>>,

@@ -1,6 +1,6 @@
 //! Friends with real processes and SQLite databases live through a month of mishaps, in an order
-//! and with victims that a seed chooses. After each day, every database must equal the record of the
-//! confirmed commands.
+//! and with victims that a seed chooses. After each day, every database must equal the record of
+//! the confirmed commands.
 //!
 //! `MONTH_SEED` sets the seed, and `MONTH_DAYS` the length. Every eight days have each mishap once.
 

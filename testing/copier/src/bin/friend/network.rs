@@ -1,5 +1,5 @@
-//! The messenger's network: friend `n` has the key with the seed `n`, and listens on loopback at the
-//! first port plus `n`. A stream starts with its sender's number.
+//! The messenger's network: friend `n` has the key with the seed `n`, and listens on loopback at
+//! the first port plus `n`. A stream starts with its sender's number.
 
 use outvote::transport::Transport;
 use outvote::{KeyPair, PublicKey, peer};
