@@ -116,7 +116,7 @@ impl Fleet {
     pub(super) async fn add_machine(&mut self) -> (u16, Learner) {
         let (id, newcomer) = self.cluster.add_machine().await.expect("a newcomer starts");
         self.machines += 1;
-        assert_eq!((self.report(id.0).standing, self.handle(id.0).place()), ("newcomer", None));
+        assert_eq!((self.report(id.0).standing, self.handle(id.0).place()), (Standing::Newcomer, None));
         (id.0, newcomer)
     }
 

@@ -52,7 +52,7 @@ async fn all_four_are_replaced_and_the_cluster_grows_to_seven_and_shrinks_to_fou
         fleet.restart(victim).await;
         fleet.until_changed(epoch).await;
         fleet.until("who has left deletes its key", || !fleet.has_key(old)).await;
-        assert_eq!(fleet.report(old).standing, "former");
+        assert_eq!(fleet.report(old).standing, outvote::replica::status::Standing::Former);
         fleet.kill(old).await;
         fleet.until_written(4).await;
     }
