@@ -145,9 +145,9 @@ async fn ensure_can_vote(node: &NodeHandle) -> Result<(), String> {
     if report.is_ok_and(|report| report.replicas.iter().any(|own| own.observer)) {
         return Err(
             "the directory has lost this replica's voting state, so it cannot commit any more blocks. The \
-            remaining files were left unchanged. Continue from them or from the latest backup in a successor cluster (docs/recovery.md), \
-            put back your latest copy of the whole data/ directory, or use `Node::open` to read the \
-            remaining data"
+             remaining files were left unchanged. Continue from them or from the latest backup in a \
+             successor cluster (docs/recovery.md), put back your latest copy of the whole data/ directory, \
+             or use `Node::open` to read the remaining data"
                 .into(),
         );
     }
@@ -198,7 +198,9 @@ fn create_directory(dir: &Path) -> Result<Lock, ClusterError> {
 /// replica has its own lock.
 fn lock_directory(dir: &Path) -> Result<Lock, ClusterError> {
     let lock = Lock::for_path(dir)?;
-    if matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) || DataDir::is_locked(dir).unwrap_or(false) {
+    // Opening the data waits briefly for a replica that this process has just dropped.
+    let is_running = || DataDir::is_locked(dir).unwrap_or(false) && DataDir::open(dir).is_err();
+    if matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) || is_running() {
         let message = format!("{} is already in use; stop the other program that has it open", dir.display());
         return Err(ClusterError::Committee(message));
     }

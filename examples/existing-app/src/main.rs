@@ -26,6 +26,7 @@ mod before {
 mod after {
     #[path = "after/history.rs"]
     mod history;
+    pub(crate) mod liar;
     #[path = "after/messenger.rs"]
     mod messenger;
     #[path = "after/rules.rs"]
@@ -51,7 +52,9 @@ fn spawn_blocking(work: impl FnOnce() -> Result<()> + Send + 'static) {
 #[tokio::main]
 async fn main() -> Result<()> {
     println!("Without Outvote:");
-    before::story::tell(false).await?;
+    before::story::tell().await?;
     println!("\nWith Outvote:");
-    after::story::tell(true).await
+    after::story::tell().await?;
+    println!("\nWhen Mallory sends contradicting votes:");
+    after::liar::catch().await
 }

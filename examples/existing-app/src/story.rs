@@ -17,20 +17,13 @@ const USERS: [usize; 5] = [0, 1, 2, 3, 0];
 const NEIGHBOURS: [(usize, usize); 6] = [(1, 2), (1, 3), (2, 3), (0, 1), (4, 2), (4, 3)];
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// `has_outvote` says which banners to expect.
-pub(crate) async fn tell(has_outvote: bool) -> Result<()> {
+pub(crate) async fn tell() -> Result<()> {
     let root = tempfile::tempdir()?;
     let directories = [0, 1, 2, 3, 4].map(|device| root.path().join(device.to_string()));
-    let keys = NAMES.map(|_| SecretKey::generate());
-    let contacts: Vec<_> = keys.iter().map(|key| *key.public().as_bytes()).zip(NAMES).collect();
-    let screens = USERS.map(|_| Screen::new(&contacts));
-    directories[..4].iter().try_for_each(std::fs::create_dir)?;
+    let (devices, screens) = start(&directories, &NEIGHBOURS).await?;
     // Only Cy has this message, because the others were offline when she wrote it.
-    drop(History::open(&directories[3])?);
     rusqlite::Connection::open(directories[3].join("history.sqlite"))?
-        .execute("INSERT INTO messages VALUES (0, ?, 'Lunch?')", [contacts[3].0])?;
-
-    let devices = start_devices(&directories, &keys, &screens).await?;
+        .execute("INSERT INTO messages VALUES (0, ?, 'Lunch?')", [screens[3].friends()[3]])?;
     super::form_group(&devices, &directories).await?;
     let [first_face, ada, ben, _, second_face] = &devices[..] else {
         return Err("expected five devices".into());
@@ -57,39 +50,49 @@ pub(crate) async fn tell(has_outvote: bool) -> Result<()> {
     }
     let is_split = histories.iter().any(|history| *history != histories[0]);
     println!("  {}", if is_split { "Their histories differ." } else { "They all have the same history." });
-    for expected in
-        ["Ben is typing", "writable", "Mallory has lied"].iter().take(if has_outvote { 3 } else { 1 })
-    {
-        let mut banners = screens[1].banners.subscribe();
-        let shown = banners.wait_for(|banners| banners.iter().any(|banner| banner == expected));
-        tokio::time::timeout(TIMEOUT, shown).await.map_err(|_| format!("no banner says {expected:?}"))??;
-        println!("  Ada's banner: {expected}");
-    }
-    devices.into_iter().map(Messenger::stop).collect::<JoinSet<_>>().join_all().await.into_iter().collect()
+    expect_banner(&screens[1], "Ben is typing").await?;
+    stop_all(devices).await
 }
 
-async fn start_devices(
-    directories: &[PathBuf; 5],
-    keys: &[SecretKey; 4],
-    screens: &[Screen; 5],
-) -> Result<Vec<Messenger>> {
-    let address_books = USERS.map(|_| MemoryLookup::new());
+/// Starts a device in each directory. A fifth one is a copy of the first.
+pub(super) async fn start(
+    directories: &[PathBuf],
+    neighbours: &[(usize, usize)],
+) -> Result<(Vec<Messenger>, Vec<Screen>)> {
+    let keys = NAMES.map(|_| SecretKey::generate());
+    let contacts: Vec<_> = keys.iter().map(|key| *key.public().as_bytes()).zip(NAMES).collect();
+    let screens: Vec<_> = directories.iter().map(|_| Screen::new(&contacts)).collect();
+    let address_books: Vec<_> = directories.iter().map(|_| MemoryLookup::new()).collect();
     let mut endpoints = Vec::new();
     for (user, addresses) in USERS.into_iter().zip(&address_books) {
         endpoints.push(network::bind(keys[user].clone(), addresses.clone()).await?);
     }
-    for (one, other) in NEIGHBOURS {
+    for &(one, other) in neighbours {
         address_books[one].add_endpoint_info(endpoints[other].addr());
         address_books[other].add_endpoint_info(endpoints[one].addr());
     }
     let mut devices = Vec::new();
-    for ((directory, endpoint), screen) in directories.iter().zip(endpoints).zip(screens) {
-        if !directory.exists() {
+    for ((directory, endpoint), screen) in directories.iter().zip(endpoints).zip(&screens) {
+        if devices.len() < NAMES.len() {
+            std::fs::create_dir(directory)?;
+        } else {
             copy_directory(&directories[0], directory)?;
         }
         devices.push(Messenger::start(directory, endpoint, screen.clone()).await?);
     }
-    Ok(devices)
+    Ok((devices, screens))
+}
+
+pub(super) async fn stop_all(devices: Vec<Messenger>) -> Result<()> {
+    devices.into_iter().map(Messenger::stop).collect::<JoinSet<_>>().join_all().await.into_iter().collect()
+}
+
+pub(super) async fn expect_banner(adas_screen: &Screen, expected: &str) -> Result<()> {
+    let mut banners = adas_screen.banners.subscribe();
+    let shown = banners.wait_for(|banners| banners.iter().any(|banner| banner == expected));
+    tokio::time::timeout(TIMEOUT, shown).await.map_err(|_| format!("no banner says {expected:?}"))??;
+    println!("  Ada's banner: {expected}");
+    Ok(())
 }
 
 /// Waits until each of these devices has messages with all these times, and returns their

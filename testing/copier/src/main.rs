@@ -25,7 +25,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         };
         match rows {
             Ok(rows) => copy.append(rows, feed.cursor())?,
-            Err(FeedError::Waiting(_)) => {}
+            Err(FeedError::Waiting(_) | FeedError::NotAMember) => {}
             Err(error) => return Err(error.into()),
         }
     }

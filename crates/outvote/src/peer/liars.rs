@@ -24,7 +24,7 @@ pub(super) fn record(report: &Status, node: &NodeHandle, people: &People, state:
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(KeyPair::from_seed([0; 32])));
         let accused = node.lineage().committees().into_iter().rev().find_map(|(_, committee)| {
             let charge = Checker::new(committee.clone(), Arc::clone(&scheme)).check_evidence(&proof)?;
-            committee.member(charge.accused).map(|member| people.owner(member.link_key))
+            people.member(committee.member(charge.accused)?.link_key)
         });
         if let Some(who) = accused.filter(|who| !state.borrow().liars.contains_key(who)) {
             state.send_modify(|state| drop(state.liars.insert(who, proof)));

@@ -57,6 +57,11 @@ impl People {
         self.0.borrow().of(&link_key).unwrap_or(link_key)
     }
 
+    /// Returns the owner of a member, unless it had left before this peer joined.
+    pub(super) fn member(&self, link_key: PublicKey) -> Option<PublicKey> {
+        self.0.borrow().members.get(&link_key).copied()
+    }
+
     /// Like `owner`, but waits briefly if the replica is unknown.
     pub(super) async fn find_owner(&self, link_key: PublicKey) -> PublicKey {
         let mut owners = self.0.subscribe();

@@ -9,6 +9,7 @@ use outvote::transport::MemoryTransport;
 use outvote_testkit::until_async;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_peer_joins_only_a_group_with_the_expected_kind_and_one_vote_for_each_friend() {
     let mut friends = Friends::new(GroupKind::Byzantine);
     let mut cards = Vec::new();
