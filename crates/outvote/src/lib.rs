@@ -95,6 +95,7 @@
 //!
 //! | Task | Read |
 //! | --- | --- |
+//! | Add Outvote to a peer-to-peer app | [`peer`] |
 //! | Write the application | [`StateMachine`] and [`Table`], or [`Application`] for plain bytes |
 //! | Send commands, query, watch and subscribe | [`TypedClient`] |
 //! | Run a command later | [`StateWriterExt`](application::StateWriterExt) |
@@ -104,19 +105,23 @@
 //! | Run one replica on each machine | `Program` in the crate `outvote-operator`, or [`replica`] to start it from your own code |
 //! | Use your own connections instead of TCP ports | [`transport`] |
 //! | Found a cluster, join, back up and restore from your own code | [`setup`] |
+//! | Show why writes are paused | [`Health`] |
 //! | Copy results into your own database | [`Feed`](replica::Feed) |
 //! | Serve browsers | `Program::web_api` in `outvote-operator`, and `packages/client` in the repository |
 //! | Change your types or add a command later | [`codec`] and [`StateMachine::is_enabled`] |
 //! | Prove a result to a third party | [`proofs`] |
 //! | Build a client without the server | The crate `outvote-sdk`, which has the same names |
 //!
-//! [`Embedded`] runs a single replica inside your program. [`Mode::Federated`] needs only three
+//! [`Peer::open_alone`] runs one replica inside your program. [`Mode::Federated`] needs only three
 //! machines, but tolerates only crashes. A [`Snapshot`] moves the state between these setups.
 //!
 //! In the repository, `examples/chat.rs` is a group chat with a lying replica,
 //! `examples/machines.rs` runs one replica per machine, and `examples/counter.rs` works with bytes.
 
+#[doc(hidden)]
+pub mod health;
 pub mod membership;
+pub mod peer;
 pub mod prelude;
 pub mod replica;
 pub mod setup;
@@ -124,8 +129,8 @@ pub mod snapshot;
 pub mod testing;
 
 mod cluster;
-mod embedded;
 mod feed;
+mod single;
 
 #[doc(inline)]
 pub use outvote_sdk::{
@@ -137,13 +142,17 @@ pub use {
     application::{Answer, Application, Context, StateMachine, StateReader, StateWriter},
     client::{CallError, Client, ClientExt, Cursor, TypedClient},
     committee::{CommitteeFile, Mode, read_committee},
+    health::{Health, HealthWatch},
     keys::{KeyFile, KeyPair, KeyRole, PublicKey},
+    peer::Peer,
     proofs::Receipt,
     protocol::Digest,
-    replica::{
-        AppRoutes, Embedded, Node, NodeDir, NodeError, NodeHandle, Route, RunningNode, load_committee,
-    },
+    replica::{Node, NodeDir, NodeError, NodeHandle, RunningNode, load_committee},
     snapshot::Snapshot,
     table::Table,
     testing::Cluster,
 };
+
+#[cfg(feature = "http")]
+#[doc(inline)]
+pub use replica::{AppRoutes, Route};

@@ -1,4 +1,5 @@
-//! Run a replica: one [`Node`] on each machine, or a single [`Embedded`] one inside your program.
+//! Run a replica: one [`Node`] on each machine, or a [single one](start_single) inside your
+//! server. A peer-to-peer app uses a [`Peer`](crate::Peer) instead.
 //!
 //! Before you deploy, read about replicas that stop after a failure in [`RunningNode`].
 //!
@@ -10,12 +11,14 @@
 //! The module [`setup`](crate::setup) creates replica directories and clusters from your program. A
 //! [`Feed`] copies the confirmed results into your own database.
 
-pub use crate::embedded::Embedded;
 pub use crate::feed::{Feed, FeedError};
+pub use crate::single::{start_single, start_single_with};
 pub use outvote_ledger::InitialState;
+#[cfg(feature = "http")]
+pub use outvote_node::{ApiError, AppRoutes, Route, schema};
 pub use outvote_node::{
-    ApiError, AppRoutes, BackupConfig, BatchConfig, BlobConfig, DiskConfig, ExecutedBlock, ExecutedBlocks,
-    ExecutedResult, ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig, LogFormat,
-    Network, Node, NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig, RecoveryConfig,
-    Report, Route, RunningNode, Settings, Status, Timeouts, load_committee, schema, status,
+    BackupConfig, BatchConfig, BlobConfig, DiskConfig, ExecutedBlock, ExecutedBlocks, ExecutedResult,
+    ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig, LogFormat, Network, Node,
+    NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig, RecoveryConfig, RunningNode,
+    Settings, Status, Timeouts, load_committee, status,
 };

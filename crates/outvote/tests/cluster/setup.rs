@@ -5,8 +5,8 @@ use crate::support::until;
 use outvote::committee::Member;
 use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;
-use outvote::replica::{Feed, Node, NodeDir, NodeHandle, RunningNode};
-use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity, Restore, SetupError};
+use outvote::replica::{Feed, FeedError, Node, NodeDir, NodeHandle, RunningNode};
+use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity, Refusal, Restore, SetupError};
 use outvote::transport::MemoryTransport;
 use outvote::{Application, CommitteeFile, KeyPair, Mode};
 use std::fmt::Debug;
@@ -25,7 +25,7 @@ fn peer_key(seed: u8) -> KeyPair {
 
 #[track_caller]
 fn assert_refused<T: Debug>(result: Result<T, SetupError>, reason: &str) {
-    assert!(matches!(&result, Err(SetupError::Refused(text)) if text.contains(reason)), "{result:?}");
+    assert!(matches!(&result, Err(SetupError::Refused(_, text)) if text.contains(reason)), "{result:?}");
 }
 
 /// Replicas that have founded a cluster, but do not run yet.
@@ -124,6 +124,8 @@ async fn four_peers_found_a_cluster_with_their_own_link_keys() {
     // A program repeats both calls at every start.
     assert_eq!(group.create(1).unwrap(), group.identities[1]);
     setup::join(&group.dir(1), &group.committee, group.mode, group.members()).unwrap();
+    // Its user has deleted a contact.
+    setup::join(&group.dir(1), &group.committee, group.mode, group.members().into_iter().skip(1)).unwrap();
     let nodes = group.start_all().await;
     assert_eq!(nodes[0].handle().machine_names(), ["peer-0", "peer-1", "peer-2", "peer-3"]);
     write(&nodes[0], "hello").await;
@@ -178,7 +180,8 @@ fn a_replica_joins_only_one_cluster_and_only_with_the_expected_mode_and_members(
     // A founder must not be able to give different parts of the group different clusters.
     let part = [group.create(3).unwrap(), group.identities[0].clone()];
     let split = NewCluster::new(&part).mode(group.mode).found(&notes()).unwrap();
-    assert_refused(setup::join(&newcomer, &split, group.mode, group.members()), "leaves out");
+    let refused = setup::join(&newcomer, &split, group.mode, group.members());
+    assert!(matches!(refused, Err(SetupError::Refused(Refusal::MissingMember(_), _))), "{refused:?}");
     assert_eq!(setup::committee_text(&newcomer).unwrap(), None);
 
     let second = NewCluster::new(&group.identities).mode(Mode::Federated).found(&notes()).unwrap();
@@ -211,6 +214,7 @@ async fn a_fifth_peer_joins_a_running_cluster() {
     let committee = setup::committee_text(&group.dir(0)).unwrap().unwrap();
     setup::join(&group.dir(4), &committee, group.mode, group.members()).unwrap();
     nodes.push(group.start(4).await);
+    assert_eq!(next(&mut Feed::new(nodes[4].handle(), Cursor::START)).await, Err(FeedError::NotAMember));
     let request =
         MembershipChangeRequest { come: vec![newcomer.learner()], ..MembershipChangeRequest::default() };
     let change = nodes[0].handle().propose_change(request).unwrap();

@@ -7,6 +7,9 @@
 mod blob_app;
 mod peers;
 
+mod absence;
+mod embedding;
 mod faults;
+mod friends;
 mod in_memory;
 mod moving;

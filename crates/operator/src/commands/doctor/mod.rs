@@ -14,6 +14,7 @@ mod states;
 
 use crate::advice::StoppedReplicas;
 use crate::cluster_dir::ClusterDir;
+use crate::common::command_advice::with_commands;
 use crate::common::connection::runtime;
 use crate::common::failure::Failure;
 use crate::common::following;
@@ -73,7 +74,8 @@ impl Finding {
 
     /// Creates a finding that passes but still recommends an action.
     fn note(subject: impl Into<String>, message: impl Into<String>, fix: impl Into<String>) -> Self {
-        Self { subject: subject.into(), ok: true, is_checked: true, message: message.into(), fix: fix.into() }
+        let [message, fix] = [message.into(), fix.into()].map(|text: String| with_commands(&text));
+        Self { subject: subject.into(), ok: true, is_checked: true, message, fix }
     }
 
     /// Creates a finding for a check that could not be completed.
@@ -114,6 +116,8 @@ impl Doctor {
             replica_dir::examine(hooks, path, survey.as_ref().ok(), &mut findings);
         }
         let mut names = Vec::new();
+        let health = survey.as_ref().ok().map(|(_, report)| report.survey().health());
+        let heading = survey.as_ref().map(|(_, report)| report.describe_health() + "\n").unwrap_or_default();
         match survey {
             Ok((latest, mut report)) => {
                 let home = self.home_dir.path();
@@ -144,8 +148,8 @@ impl Doctor {
         let failed_checks = findings.iter().filter(|finding| !finding.ok).count();
         let is_complete = findings.iter().all(|finding| finding.is_checked);
         output.print(
-            &json!({"ok": failed_checks == 0, "complete": is_complete, "findings": findings}),
-            |_| to_text(&findings, failed_checks, &names),
+            &json!({"ok": failed_checks == 0, "complete": is_complete, "health": health, "findings": findings}),
+            |_| heading.clone() + &to_text(&findings, failed_checks, &names),
         )?;
         if failed_checks == 0 {
             Ok(())
