@@ -4,6 +4,7 @@ use super::show::secret_hint;
 use super::{file, messages, text};
 use crate::context::CommandContext;
 use crate::error::CommandError;
+use crate::old_receipts::OldReceipts;
 use crate::output::CommandOutput;
 use crate::pending::receipt_command;
 use clap::Args;
@@ -100,12 +101,13 @@ impl Send {
         let mut summary = format!("sent: message {index} of {shown} (block {sequence})");
         let mut secret = None;
         if let Some(file) = &self.receipt {
-            // Supply the payload ourselves, because replicas withhold the payloads of private rooms
-            // from most clients.
+            let reader = context.reader().await?;
             let kept =
-                match context.client().await?.receipt_at_with_payloads(block, *position, vec![payload]).await
-                {
-                    Ok(receipt) => files::replace(file, receipt.to_json().as_bytes()),
+                match OldReceipts::new(&reader, &room).fetch(*index, block, *position, vec![payload]).await {
+                    Ok(Some(receipt)) => {
+                        files::replace(file, receipt.to_json().as_bytes()).map_err(CommandError::from)
+                    }
+                    Ok(None) => Err(CommandError::failed("the replicas no longer store its block")),
                     Err(error) => Err(error.into()),
                 };
             // Make clear that the message was sent, or the user would send it a second time.
@@ -115,7 +117,6 @@ impl Send {
                     receipt_command(&typed, *index)
                 ))
             })?;
-            let reader = context.reader().await?;
             if context.is_encrypted(&room) {
                 secret = reader.secret(&room, &reader.stored_entry(&room, *index).await?);
             }

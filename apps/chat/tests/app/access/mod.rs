@@ -6,8 +6,9 @@ mod queries;
 mod routes;
 mod world;
 
-use outvote_chat::StoreMessage;
+use outvote_chat::{ChatQuestion, StoreMessage};
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 use world::{OTHER, OWN, PUBLIC, Role, World};
 
 const MANUAL: &str = include_str!("../../../../../docs/reference/access.md");
@@ -15,6 +16,9 @@ const MANUAL: &str = include_str!("../../../../../docs/reference/access.md");
 /// These need requests that wait for a quorum, so they are tried after two replicas have stopped.
 const WITHOUT_QUORUM: [&str; 4] =
     ["GET /api/v1/unconfirmed", "StoreMessage::List", "POST /api/v1/unconfirmed", "StoreMessage::Store"];
+
+static QUERIES: LazyLock<Vec<ChatQuestion>> = LazyLock::new(variants);
+static STORE_MESSAGES: LazyLock<Vec<StoreMessage>> = LazyLock::new(variants);
 
 /// A query, route or subscription, and the table's cell for each role.
 struct Permission {
@@ -51,8 +55,8 @@ fn store_message_name(message: &StoreMessage) -> String {
 /// Returns the names of all queries, routes and subscriptions that a replica serves.
 async fn served(world: &World) -> BTreeSet<String> {
     let mut names: BTreeSet<String> = client_port::MESSAGES.map(String::from).into();
-    names.extend(variants::<outvote_chat::ChatQuestion>().iter().map(variant_name));
-    names.extend(variants::<StoreMessage>().iter().map(store_message_name));
+    names.extend(QUERIES.iter().map(variant_name));
+    names.extend(STORE_MESSAGES.iter().map(store_message_name));
     // A route cannot be registered without appearing in this document.
     for (path, methods) in world.cluster.get_json(0, "/openapi.json").await["paths"].as_object().unwrap() {
         names.extend(
@@ -72,10 +76,10 @@ async fn is_granted(
 ) -> bool {
     if name.contains(" /") {
         routes::is_granted(world, role, name, room).await
-    } else if let Some(query) = variants().into_iter().find(|query| variant_name(query) == name) {
-        queries::is_granted(world, role, &query, room).await
-    } else if let Some(message) = variants().into_iter().find(|message| store_message_name(message) == name) {
-        client_port::is_message_granted(world, role, &message, room).await
+    } else if let Some(query) = QUERIES.iter().find(|query| variant_name(query) == name) {
+        queries::is_granted(world, role, query, room).await
+    } else if let Some(message) = STORE_MESSAGES.iter().find(|message| store_message_name(message) == name) {
+        client_port::is_message_granted(world, role, message, room).await
     } else {
         client_port::is_granted(world, role, name, room, is_expected).await
     }
