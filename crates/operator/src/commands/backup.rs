@@ -1,6 +1,7 @@
 //! `outvote backup`: saves a running or stopped replica in a directory, and verifies such a backup.
 
 use super::snapshot;
+use crate::common::command_advice::with_commands;
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::home_dir::HomeDir;
@@ -139,7 +140,10 @@ fn verify(dir: &Path, output: Output) -> Result<(), Failure> {
         }
         Err(error) => {
             if output == Output::Json {
-                output.print(&json!({"valid": false, "reason": error.to_string()}), |_| String::new())?;
+                output
+                    .print(&json!({"valid": false, "reason": with_commands(&error.to_string())}), |_| {
+                        String::new()
+                    })?;
             }
             Err(error.into())
         }

@@ -1,5 +1,6 @@
 //! `outvote snapshot verify`: verifies a snapshot and describes its contents.
 
+use crate::common::command_advice::with_commands;
 use crate::common::failure::Failure;
 use crate::common::output::Output;
 use crate::common::time_format::day;
@@ -28,7 +29,7 @@ impl Verify {
             Ok(snapshot) => output.print(&to_json_value(&snapshot), to_text),
             Err(failure) => {
                 if output == Output::Json {
-                    let reason = failure.to_string();
+                    let reason = with_commands(&failure.to_string());
                     output.print(&json!({"valid": false, "reason": reason}), |_| String::new())?;
                 }
                 Err(failure)
