@@ -35,7 +35,7 @@ pub(super) fn has_joined(dir: &NodeDir) -> bool {
 
 fn is_voter(dir: &NodeDir) -> Result<bool, NodeError> {
     let link_key = KeyFile::load(&dir.link_key(), KeyRole::Link)?.public_key();
-    Ok(dir.lineage()?.present().keys().any(|key| key == link_key))
+    Ok(dir.lineage()?.present().has_key(&link_key))
 }
 
 /// Runs work that blocks on the disk outside the runtime's own threads.

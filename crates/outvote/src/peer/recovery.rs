@@ -2,10 +2,10 @@
 
 use super::directory::{blocking, has_joined};
 use super::{Peer, PeerError};
-use crate::setup::steps::{back_up_with, backup_options};
+use crate::setup::steps::back_up_with;
 use crate::setup::{Refusal, Restore, SetupError};
 use outvote_ledger::Application;
-use outvote_node::backup::is_backup;
+use outvote_node::backup::{Options, is_backup};
 use outvote_node::{NodeDir, RebuildError, new_directory, rebuild_state};
 use outvote_sdk::StateMachine;
 use std::path::PathBuf;
@@ -21,10 +21,8 @@ impl<M: StateMachine> Peer<M> {
         self.replica()?.place().ok_or(PeerError::NotAVoter(self.key()))?;
         let dir = self.inner.dir.clone();
         let to = to.into();
-        blocking(move || {
-            back_up_with(&dir, &to, backup_options(&dir, None), || Err(PeerError::Stopped)).map(drop)
-        })
-        .await
+        blocking(move || back_up_with(&dir, &to, Options::default(), || Err(PeerError::Stopped)).map(drop))
+            .await
     }
 
     /// Brings back a voter that has lost its disk, from a backup, or that has lost only the folder
