@@ -47,7 +47,7 @@ pub trait Hooks: Send + Sync {
         InitialState::default()
     }
 
-    /// Returns the owner's invitation, if the replica still needs one. `own` is the running replica.
+    /// Returns the owner's invitation, if one is still needed. `own` is the running replica.
     fn owner_invitation<'a>(
         &'a self,
         _handle: &'a NodeHandle,

@@ -13,9 +13,9 @@ use outvote_types::WallTime;
 /// The lifetime of an invitation that `register` creates and redeems immediately.
 const INTERNAL_LINK_US: u64 = 3600 * 1_000_000;
 
-/// Returns the key of an invitation for the new user. It prefers the owner link of a replica in this
-/// directory that has no owner, then a link from a local user who may invite to the lobby. As a last
-/// resort, the new user replaces a replica's owner.
+/// Returns the key of an invitation for the new user. It prefers the owner link of a replica in
+/// this directory that has no owner, then a link from a local user who may invite to the lobby. As
+/// a last resort, the new user replaces a replica's owner.
 pub(super) async fn local_invitation(context: &CommandContext) -> Result<KeyPair, CommandError> {
     let mut last_resort = None;
     for member in replica_keys(context.folder.path(), &context.folder.committee()?.committee) {

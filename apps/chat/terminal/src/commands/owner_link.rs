@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// Prints the link with which you join the chat as this replica's owner.
 ///
 /// Run it in the replica's directory, while most replicas are running. The link works once, so keep
-/// it private. If the replica already has an owner, the user who opens the link replaces that owner.
+/// it private. If the replica already has an owner, the user who opens the link takes over.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat owner-link --home ./ada")]
 pub(crate) struct OwnerLink {
