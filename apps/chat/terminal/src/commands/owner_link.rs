@@ -6,7 +6,7 @@ use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
 use outvote::KeyPair;
-use outvote::client::Outcome;
+use outvote::client::untyped::Outcome;
 use outvote_chat::{ChatOperation, GivenApproval, Invitation, InvitationState, owner_link_statement};
 use outvote_crypto::sign_author;
 use outvote_operator::common::address::{addresses_for_link, anchor_for_link};
