@@ -9,6 +9,8 @@ use unicode_security::skeleton;
 
 /// A character that looks like a space, but that Unicode counts as a symbol.
 const BLANK_BRAILLE: char = '\u{2800}';
+/// The combining dot above a letter.
+const DOT_ABOVE: char = '\u{307}';
 
 /// The name of the public room that every chat has.
 pub const LOBBY: &str = "lobby";
@@ -20,7 +22,21 @@ pub const LOBBY: &str = "lobby";
 /// single form would also confuse `i` with `l`.
 #[must_use]
 pub fn confusable_forms(name: &str) -> [String; 2] {
-    [by_shape(name), by_shape(&caseless::default_case_fold_str(name))]
+    let shape = by_shape(name);
+    let folded = caseless::default_case_fold_str(name);
+    let folded_shape = if folded == name { shape.clone() } else { by_shape(&folded) };
+    [shape, folded_shape]
+}
+
+/// G89: removes each combining dot that only redraws the dot of an `i` or a `j`. UTS 39 keeps it.
+pub(crate) fn without_hidden_dots(form: &str) -> String {
+    let mut visible = String::with_capacity(form.len());
+    for sign in form.chars() {
+        if sign != DOT_ABOVE || !visible.ends_with(['i', 'j']) {
+            visible.push(sign);
+        }
+    }
+    visible
 }
 
 /// Returns a name's UTS 39 skeleton, without case, compatibility variants or white space. Each step

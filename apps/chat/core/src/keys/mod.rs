@@ -84,6 +84,7 @@
 //! | --- | --- |
 //! | `o` 2 key(32) | the owner that this replica had when it replaced its owner link |
 //! | `A` length(1) room key(32) | true if this former member may return to this public room |
+//! | `L` | the time of the last ban or removal from the lobby, which ended all public rooms' links |
 //! | `L` key(32) | the time of this user's last ban from the lobby, which ended their links |
 //! | `N`, `T`, `U` | see [`users`] |
 //!
@@ -366,6 +367,10 @@ pub(crate) fn earlier_owner_of(member: &PublicKey) -> Vec<u8> {
 
 pub(crate) fn may_return(room: &str, person: &PublicKey) -> Vec<u8> {
     in_room(MAY_RETURN, room, &person.0)
+}
+
+pub(crate) fn public_links_ended() -> Vec<u8> {
+    vec![LINKS_ENDED]
 }
 
 pub(crate) fn links_ended(person: &PublicKey) -> Vec<u8> {

@@ -15,7 +15,7 @@
 
 use super::{ActingDevice, Outcome, Result, admit, owners, presence, register, sponsors};
 use crate::formats::{
-    Access, Change, ChatAnswer, InvitationState, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens,
+    Access, Change, ChatAnswer, InvitationState, LOBBY, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens,
     Refusal, Role,
 };
 use crate::keys;
@@ -148,11 +148,21 @@ pub(super) fn revoke(context: &Context, key: PublicKey, state: &mut Writer<'_, '
     let room = state.read().load_room(opened)?;
     if invitation.by != context.author {
         // Report an unknown link to non-members, so that they do not learn the link's room.
-        state.read().member(&room.name, &context.author)?.ok_or(unknown)?;
+        let is_open = state.read().is_open_to(&room.name, &room.record, &context.author)?;
+        state.read().member(&room.name, &context.author)?.filter(|_| is_open).ok_or(unknown)?;
         room.check_role(context, Role::Moderator)?;
     }
     state.save(&keys::invitation(&key), &StoredInvitation { is_revoked: true, ..invitation });
     Ok(ChatAnswer::TicketRevoked { room: room.name, key })
+}
+
+/// G23: invalidates all links that would undo a removal or a ban from this room. The user may know
+/// other members' links, and could use them to return under a new name.
+pub(super) fn end_all(context: &Context, room: &str, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    if room == LOBBY && state.read().guards_public_rooms()? {
+        state.save(&keys::public_links_ended(), &context.time);
+    }
+    end(room, |_| true, state)
 }
 
 /// G23: invalidates the room's links whose creator matches `is_creator`. Called when a user leaves,

@@ -40,9 +40,7 @@ pub(super) fn apply(
         room.remove_member(&person, state)?;
     }
     if is_banned && rules.has_links() {
-        // G23: invalidate all links, as after a removal. Otherwise the banned user could rejoin
-        // through a link under a new name.
-        invitations::end(&room.name, |_| true, state)?;
+        invitations::end_all(context, &room.name, state)?;
     }
     if is_banned && room.name == LOBBY && rules.has_polls_and_profiles() {
         profile::clear(&person, state)?;

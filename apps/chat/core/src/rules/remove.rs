@@ -30,8 +30,7 @@ pub(super) fn apply(
     }
     room.note(context, member, (Change::Removed, WallTime(0)), state)?;
     if rules.has_links() {
-        // G23: the removed user may know other members' links, and could use them to rejoin.
-        invitations::end(&room.name, |_| true, state)?;
+        invitations::end_all(context, &room.name, state)?;
     }
     Ok(ChatAnswer::Removed { room: room.name, member })
 }

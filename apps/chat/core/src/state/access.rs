@@ -94,19 +94,22 @@ impl Records<'_> {
         }
     }
 
-    /// G23: returns true if a link's creator has lost the right to invite, through an event outside
-    /// the link's room.
-    pub(super) fn has_creator_lost_right(&self, link: &StoredInvitation) -> Outcome<bool> {
+    /// G23, G88: returns true if an event outside a link's room has ended the link.
+    pub(super) fn is_ended_elsewhere(&self, link: &StoredInvitation) -> Outcome<bool> {
         if !self.guards_public_rooms()? {
             return Ok(false);
         }
-        if self.load::<WallTime>(&keys::links_ended(&link.by))?.is_some_and(|ended| link.created <= ended) {
+        let is_ended_by = |key: &[u8]| -> Outcome<bool> {
+            Ok(self.load::<WallTime>(key)?.is_some_and(|ended| link.created <= ended))
+        };
+        if is_ended_by(&keys::links_ended(&link.by))? {
             return Ok(true);
         }
         let Opens::Room { room: name, .. } = &link.opens;
         let room = self.room(name)?;
         Ok(room.access == Access::Public
-            && !is_allowed(self.check_public_inviter(name, &self.staff(name, &room)?, &link.by))?)
+            && (is_ended_by(&keys::public_links_ended())?
+                || !is_allowed(self.check_public_inviter(name, &self.staff(name, &room)?, &link.by))?))
     }
 }
 

@@ -99,7 +99,7 @@ impl Records<'_> {
         let mut invitation: Option<StoredInvitation> = self.load(&keys::invitation(key))?;
         if let Some(link) = invitation.as_mut().filter(|link| !link.is_revoked) {
             link.is_revoked = (self.rules()?.has_devices() && self.is_creator_revoked(key, link)?)
-                || self.has_creator_lost_right(link)?;
+                || self.is_ended_elsewhere(link)?;
         }
         Ok(invitation)
     }

@@ -1,7 +1,7 @@
 //! The records of polls, profiles and look-alike names.
 
 use super::Records;
-use crate::formats::{EntryView, ProfileView, Refusal, confusable_forms};
+use crate::formats::{EntryView, ProfileView, Refusal, confusable_forms, without_hidden_dots};
 use crate::keys::users as keys;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime};
@@ -10,7 +10,10 @@ use std::collections::BTreeSet;
 /// Returns the key prefix for each confusable form of a name. An empty name, which stands for a
 /// missing display name, has none.
 pub(crate) fn name_forms(name: &str) -> BTreeSet<Vec<u8>> {
-    confusable_forms(name).iter().filter(|_| !name.is_empty()).map(|form| keys::name_form(form)).collect()
+    if name.is_empty() {
+        return BTreeSet::new();
+    }
+    confusable_forms(name).iter().map(|form| keys::name_form(&without_hidden_dots(form))).collect()
 }
 
 /// The public part of a poll.

@@ -207,6 +207,48 @@ fn a_ban_from_the_lobby_ends_a_users_links_for_good_also_if_it_is_older_than_the
     }
 }
 
+// G23
+#[test]
+fn a_ban_or_removal_from_the_lobby_ends_the_links_to_all_public_rooms_for_good() {
+    type Exclusion = fn(&mut Town, &KeyPair, &str, &KeyPair) -> Result<ChatAnswer, String>;
+    let exclusions: [Exclusion; 2] = [Town::ban, Town::remove];
+    for exclude in exclusions {
+        let mut town = town(NEWEST_RULES);
+        let ada = person(1);
+        let eve = arrive(&mut town, 10, "lobby");
+        town.create(&eve, "shed", Access::Public).unwrap();
+        let public = [town.link(&ada, "garden").unwrap(), town.link(&eve, "shed").unwrap()];
+        let private = town.link(&ada, "attic").unwrap();
+        exclude(&mut town, &ada, "lobby", &eve).unwrap();
+        town.wait(DAY_US);
+        town.invite(&ada, "lobby", &eve).unwrap();
+        for link in &public {
+            assert_eq!(refused(town.come_by(link, &person(11), "eva")), "revoked");
+        }
+        town.come_by(&private, &person(12), "kim").unwrap();
+        arrive(&mut town, 13, "garden");
+    }
+}
+
+// G23, G88
+#[test]
+fn a_user_who_is_banned_from_the_lobby_withdraws_no_link_to_her_public_room() {
+    let mut town = town(NEWEST_RULES);
+    let ada = person(1);
+    let eve = arrive(&mut town, 10, "lobby");
+    town.join(&eve, "garden").unwrap();
+    let role =
+        ChatOperation::SetRole { room: "garden".into(), person: eve.public_key(), role: Role::Moderator };
+    town.act(&ada, &role).unwrap();
+    town.ban(&ada, "lobby", &eve).unwrap();
+    let link = town.link(&ada, "garden").unwrap();
+    let revoke = ChatOperation::Revoke { key: link.public_key() };
+    assert!(town.act(&eve, &revoke).is_err());
+    town.come_by(&link, &person(11), "kim").unwrap();
+    town.wait(DAY_US);
+    town.act(&eve, &revoke).unwrap();
+}
+
 // G3, G87
 #[test]
 fn after_the_upgrade_guests_keep_exactly_the_rooms_that_they_were_in_or_wrote_in() {

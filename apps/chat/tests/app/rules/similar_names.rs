@@ -49,6 +49,8 @@ fn a_name_that_looks_like_an_existing_one_is_refused() {
         "OLIVIA",
         "0livia",
         "OIivia",
+        "Oli\u{307}via",
+        "Ol\u{131}\u{307}via",
         "\u{50c}ina Miller",
         "\u{50c}ina miller",
         "gina rniller",
