@@ -78,7 +78,7 @@
       ? 'cannot read or write in any public room'
       : isPublic
         ? 'cannot read or write here'
-        : 'is removed, and cannot return even with an invitation',
+        : 'is removed, and cannot be invited back',
   );
   let about = $derived.by(() => {
     if (person === undefined || isOut) {
