@@ -126,7 +126,8 @@ test('a guest on a phone sees the inviter and the room’s new name, swipes to r
   expect(await complaints(guest)).toEqual([]);
   await register(guest, 'Sam');
   // The guest repeats the link's old title under her new key, and the host's page corrects it.
-  await post(guest, 'Hello');
+  await composer(guest).fill('Hello');
+  await guest.getByRole('button', { name: 'Send', exact: true }).tap();
   await expect(title(guest)).toHaveText('Thursday climbing');
   await post(host, 'Who has the rope?');
 
