@@ -57,6 +57,11 @@ pub(super) fn address(key: &KeyPair, replica: &Member) -> String {
 /// Returns the person who has signed this replica's address. A replica with any other address, such
 /// as one that `setup` has created, goes by its link key.
 pub(super) fn owner(replica: &Member, address: &str) -> PublicKey {
+    signer(replica, address).unwrap_or(replica.link_key)
+}
+
+/// Returns the person who has signed this replica's address, if somebody has.
+pub(super) fn signer(replica: &Member, address: &str) -> Option<PublicKey> {
     let is_valid = |(key, signature): &(PublicKey, Signature)| {
         Verifier::default().verify_one(&Check {
             key: *key,
@@ -64,7 +69,7 @@ pub(super) fn owner(replica: &Member, address: &str) -> PublicKey {
             signature: *signature,
         })
     };
-    parse(address).filter(is_valid).map_or(replica.link_key, |(key, _)| key)
+    parse(address).filter(is_valid).map(|(key, _)| key)
 }
 
 /// Returns the key and the signature in an address, without checking them.

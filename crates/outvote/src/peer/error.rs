@@ -29,7 +29,8 @@ pub enum PeerError {
     /// The invitation is for a group of this kind, which is not the expected one.
     #[error("the group has the unexpected kind {0:?}; ask its founder why")]
     OtherKind(GroupKind),
-    /// The invitation gives a vote to this person, who is not among the expected voters.
+    /// The invitation gives a vote to this person, who is not among the expected voters, or has not
+    /// signed for that replica.
     #[error("the group has the unknown voter {}; check with your friends who that is", .0.to_hex())]
     UnknownVoter(PublicKey),
     /// This person was expected to have a vote, but has none.

@@ -168,7 +168,7 @@ impl Inner {
             return Err(PeerError::Stopped);
         }
         if !has_joined(&self.dir) {
-            invitation.check(kind, self.me, voters)?;
+            invitation.check(kind, &self.card, voters)?;
             setup::install(&self.dir, &invitation.file, &invitation.text)?;
         } else if self.dir.load_committee()?.committee.cluster_id() != invitation.file.committee.cluster_id()
         {

@@ -50,7 +50,7 @@ pub(super) struct Inner {
     pub(super) runtime: Handle,
     /// Held while an invitation is installed.
     pub(super) joining: Mutex<()>,
-    card: Card,
+    pub(super) card: Card,
     key: SessionKey,
     jobs: mpsc::Sender<Job>,
 }

@@ -1,8 +1,8 @@
 //! The description of a group, and the checks before a peer joins it.
 
-use super::{PeerError, card};
+use super::{Card, PeerError, card};
 use outvote_session::CommitteeFile;
-use outvote_types::{Mode, PublicKey};
+use outvote_types::{Member, Mode, PublicKey};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -46,13 +46,22 @@ impl Invitation {
         members.map(|(member, address)| card::owner(member, address)).collect()
     }
 
-    /// Fails unless the group is as the invited person `me` expects, who cannot trust the sender.
-    pub(super) fn check(
-        &self,
-        kind: GroupKind,
-        me: PublicKey,
-        friends: &[PublicKey],
-    ) -> Result<(), PeerError> {
+    /// Returns a voter who has not signed for its replica, in a group that peers have founded. The
+    /// founder can write a friend's key as the link key of a replica whose vote it keeps.
+    fn unsigned_voter(&self, own: &Member) -> Option<PublicKey> {
+        let committee = &self.file.committee;
+        let members = committee.members.iter().zip(&self.file.addresses);
+        let (signed, unsigned): (Vec<_>, Vec<_>) =
+            members.partition(|(member, address)| card::signer(member, address).is_some());
+        // Later voters join before they are proposed, so only a founder lists an invited replica.
+        let is_new = committee.epoch().0 == 0 || committee.members.contains(own);
+        unsigned.first().filter(|_| is_new && !signed.is_empty()).map(|(member, _)| member.link_key)
+    }
+
+    /// Fails unless the group is as the owner of the card `own` expects, who cannot trust the
+    /// sender.
+    pub(super) fn check(&self, kind: GroupKind, own: &Card, friends: &[PublicKey]) -> Result<(), PeerError> {
+        let me = own.key();
         let committee = &self.file.committee;
         let found = match committee.mode {
             _ if committee.demo => GroupKind::Demo,
@@ -65,6 +74,9 @@ impl Invitation {
         let voters = self.voters();
         if let Some(stranger) = voters.iter().find(|voter| **voter != me && !friends.contains(voter)) {
             return Err(PeerError::UnknownVoter(*stranger));
+        }
+        if let Some(unsigned) = self.unsigned_voter(&own.0.member()) {
+            return Err(PeerError::UnknownVoter(unsigned));
         }
         if let Some(twice) = repeated(&voters) {
             return Err(PeerError::TwoVotes(twice));

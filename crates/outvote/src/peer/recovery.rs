@@ -4,10 +4,14 @@ use super::directory::{blocking, has_joined};
 use super::{Peer, PeerError};
 use crate::setup::steps::back_up_with;
 use crate::setup::{Refusal, Restore, SetupError};
+use outvote_directory::ReplicaFile;
 use outvote_ledger::Application;
-use outvote_node::backup::{Options, is_backup};
-use outvote_node::{NodeDir, RebuildError, new_directory, rebuild_state};
+use outvote_node::backup::Options;
+use outvote_node::joining::Confirmation;
+use outvote_node::{NodeDir, NodeError, RebuildError, atomic_file, rebuild_state};
 use outvote_sdk::StateMachine;
+use std::fs;
+use std::io::ErrorKind;
 use std::path::PathBuf;
 
 impl<M: StateMachine> Peer<M> {
@@ -43,15 +47,10 @@ impl<M: StateMachine> Peer<M> {
     ) -> Result<(), PeerError> {
         let dir = NodeDir::new(directory);
         blocking(move || {
-            let mut restore = Restore::new(&dir);
-            if let Some(backup) = backup {
-                // The app may have opened a peer on the new disk before its user chose the backup.
-                if is_backup(&backup) && dir.link_key().exists() && !has_joined(&dir) {
-                    new_directory::abandon(dir.root())?;
-                }
-                restore = restore.backup(backup);
-            }
-            Ok(restore.run(machine.into_application()).map(drop)?)
+            let is_unjoined = backup.is_some() && dir.link_key().exists() && !has_joined(&dir);
+            let restore = backup.into_iter().fold(Restore::new(&dir), Restore::backup);
+            let run = || Ok(restore.run(machine.into_application()).map(drop)?);
+            if is_unjoined { replace_unjoined(&dir, run) } else { run() }
         })
         .await
     }
@@ -78,4 +77,27 @@ impl<M: StateMachine> Peer<M> {
         })
         .await
     }
+}
+
+/// Runs `restore` in a directory that the app has opened on the new disk before its user chose the
+/// backup. The commands that were stored meanwhile have never been sent, so they stay.
+fn replace_unjoined(dir: &NodeDir, restore: impl FnOnce() -> Result<(), PeerError>) -> Result<(), PeerError> {
+    let path = dir.root().join(ReplicaFile::Outbox);
+    let unsent = match fs::read(&path) {
+        Ok(unsent) => Some(unsent),
+        Err(error) if error.kind() == ErrorKind::NotFound => None,
+        Err(source) => return Err(NodeError::Read { path, source }.into()),
+    };
+    // This lets the restore replace the keys, if they are unused and the backup proves usable.
+    Confirmation::require(dir.root())?;
+    let restored = restore();
+    // A failed copy leaves the directory empty, which the next attempt needs.
+    let unsent = unsent.filter(|_| dir.link_key().exists() && !path.exists());
+    let kept = unsent.map_or(Ok(()), |unsent| {
+        fs::create_dir_all(dir.root().join(ReplicaFile::DataFolder))?;
+        atomic_file::replace(&path, &unsent, 0o600)
+    });
+    Confirmation::waive(dir.root())?;
+    restored?;
+    Ok(kept.map_err(|source| NodeError::Write { path, source })?)
 }

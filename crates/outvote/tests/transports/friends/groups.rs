@@ -39,6 +39,11 @@ async fn a_peer_joins_only_a_group_with_the_expected_kind_and_one_vote_for_each_
     let second = open("second", 0).await.unwrap();
     let doubled = [second.card(), cards[0].clone(), cards[1].clone(), cards[2].clone()];
     assert!(matches!(second.found(&doubled).await, Err(PeerError::TwoVotes(who)) if who == key(0)));
+    // A card names a friend who has not signed it, as its link key.
+    let text = cards[5].to_string();
+    let unsigned: Card = text.replace(text.split('@').nth(1).unwrap(), &key(3).to_hex()).parse().unwrap();
+    let mixed = [second.card(), cards[1].clone(), cards[2].clone(), unsigned];
+    assert!(matches!(second.found(&mixed).await, Err(PeerError::UnknownVoter(who)) if who == key(3)));
     second.stop().await;
     assert!(matches!(open("second", 1).await, Err(PeerError::OtherKey(owner)) if owner == key(0)));
     assert!(matches!(open("0", 0).await, Err(PeerError::Replica(_))), "the directory is in use");

@@ -52,8 +52,12 @@ async fn a_restored_friend_keeps_her_key_and_everybody_starts_with_other_contact
     friends.stop(2).await;
     fs::remove_dir_all(friends.directory(2)).unwrap();
     // Her app starts on the new disk before she picks the backup.
-    friends.start(2, FIRST).await;
+    let unjoined = friends.start(2, FIRST).await.clone();
+    let sending = tokio::spawn(async move { unjoined.send(Command::Say("early".into())).await });
+    until_async("the command is stored", PATIENCE, async || friends.peer(2).pending().await.unwrap().pop())
+        .await;
     friends.stop(2).await;
+    assert!(matches!(sending.await.unwrap(), Err(CallError::Postponed)));
     Peer::restore(friends.directory(2), FIRST, Some(backup)).await.unwrap();
 
     friends.stop(0).await;
@@ -65,7 +69,7 @@ async fn a_restored_friend_keeps_her_key_and_everybody_starts_with_other_contact
     assert_eq!(friends.peer(2).voters(), [0, 1, 2, 3].map(key));
     friends.stop(1).await;
     friends.say(3, "with her vote").await;
-    friends.until_all_show(&["first", "restored", "with her vote"]).await;
+    friends.until_all_show(&["first", "early", "restored", "with her vote"]).await;
     friends.stop_all().await;
 }
 
