@@ -1,5 +1,5 @@
-//! Runs `cargo clippy` on every target of every crate, and on the packaged build, which lacks the
-//! `demo` feature. It also runs `cargo doc`.
+//! Runs `cargo clippy` on every target of every crate, on the packaged build, which lacks the
+//! `demo` feature, and on the library without its HTTP server. It also runs `cargo doc`.
 
 use crate::priority::use_idle_time;
 use crate::process::{capture, low_priority_cargo, output};
@@ -7,15 +7,16 @@ use crate::report::Report;
 use crate::tree::Tree;
 
 /// The release profile reuses the macros and C libraries that were built for the tests.
-const WORKSPACE: &[&str] = &["--quiet", "--workspace", "--release"];
+const PROFILE: &[&str] = &["--quiet", "--release"];
 /// Every warning is an error, except that a reviewer decides whether a long function is too long.
 const LINT_LEVELS: &[&str] = &["--", "-D", "warnings", "--force-warn", "clippy::too_many_lines"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     use_idle_time();
     let check = || {
-        let warnings = lint(tree, "--all-targets")?;
-        lint(tree, "--no-default-features")?;
+        let warnings = lint(tree, &["--workspace", "--all-targets"])?;
+        lint(tree, &["--workspace", "--no-default-features"])?;
+        lint(tree, &["--package=outvote", "--no-default-features"])?;
         document(tree)?;
         Ok::<_, String>(Report { warnings, ..Report::one_passed() })
     };
@@ -23,10 +24,9 @@ pub(crate) fn run(tree: &Tree) -> Report {
 }
 
 /// Runs Clippy, and returns its warnings.
-fn lint(tree: &Tree, selection: &str) -> Result<Vec<String>, String> {
+fn lint(tree: &Tree, selection: &[&str]) -> Result<Vec<String>, String> {
     let arguments =
-        [&["clippy", "--keep-going", "--message-format=short"], WORKSPACE, &[selection], LINT_LEVELS]
-            .concat();
+        [&["clippy", "--keep-going", "--message-format=short"], PROFILE, selection, LINT_LEVELS].concat();
     let finished = capture(&mut low_priority_cargo(tree, &arguments))?;
     let warnings =
         finished.stderr.lines().filter(|line| line.contains(": warning: ")).map(str::to_owned).collect();
@@ -35,7 +35,8 @@ fn lint(tree: &Tree, selection: &str) -> Result<Vec<String>, String> {
 
 /// Checks the documentation of every library, including that of private items.
 fn document(tree: &Tree) -> Result<(), String> {
-    let arguments = [&["doc", "--no-deps", "--lib", "--document-private-items"], WORKSPACE].concat();
+    let arguments =
+        [&["doc", "--workspace", "--no-deps", "--lib", "--document-private-items"], PROFILE].concat();
     let mut command = low_priority_cargo(tree, &arguments);
     command.env("RUSTDOCFLAGS", "-D warnings");
     output(&mut command, "`cargo doc --document-private-items` reported problems").map(drop)
