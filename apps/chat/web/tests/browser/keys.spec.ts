@@ -134,9 +134,7 @@ test('a window without storage shows a warning, and the chat works while it is o
   });
   await openPage(page, gateways.url(0));
   await gateways.invite(page);
-  await expect(page.locator('.hello')).toContainText(
-    'This window cannot store anything, so it signs you out when you close it.',
-  );
+  await expect(page.locator('.hello')).toContainText('This window cannot store anything, so it signs you out when you close it.');
   await register(page, 'ada');
   await write(page, 'hello');
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
