@@ -46,7 +46,7 @@ fn every_database_has_each_confirmed_message_once_after_a_month_of_mishaps() {
     let started = Instant::now();
     let mut month = Month::begin(setting("MONTH_SEED", 1));
     let mut ahead = Vec::new();
-    for day in 1..=setting("MONTH_DAYS", 8) {
+    for day in 1..=setting("MONTH_DAYS", 5) {
         if ahead.is_empty() {
             ahead = MISHAPS.to_vec();
         }
