@@ -4,6 +4,7 @@ use crate::commands::{Command, JoinRoom, prepare_join, set_up_from_link};
 use crate::context::{CommandContext, UserOptions};
 use crate::devices::{ask_for_code, offer_code, warn_after, warn_during};
 use crate::error::CommandError;
+use crate::output::CommandOutput;
 use crate::tui::Tui;
 use clap::{Args, Subcommand};
 use outvote_chat_client::rooms::{check_same_chat, parse_link};
@@ -77,11 +78,7 @@ impl Chat {
                 return done.map_err(|failure| runtime.block_on(context.explain_failure(failure)));
             }
             Command::Import(command) => return command.run(context, output),
-            command => runtime.block_on(command.run(&context)).and_then(|mut command_output| {
-                let code_for = command_output.code_for.take();
-                command_output.print(output)?;
-                code_for.map_or(Ok(()), |name| offer_code(&context.for_user(&name)))
-            }),
+            command => runtime.block_on(command.run(&context)).and_then(|done| print(done, &context, output)),
         };
         let done = runtime.block_on(warn_after(&context, done));
         if done.is_ok() && context.is_connected() {
@@ -91,6 +88,19 @@ impl Chat {
         }
         done.map_err(|failure| runtime.block_on(context.explain_failure(failure)))
     }
+}
+
+/// Prints a command's output, and then deals with the recovery code that it shows or has created.
+fn print(mut done: CommandOutput, context: &CommandContext, output: Output) -> Result<(), CommandError> {
+    let code_for = done.code_for.take();
+    let failure = done.failure.take();
+    let shows_stored_code = done.shows_stored_code;
+    done.print(output)?;
+    if shows_stored_code {
+        context.confirm_recovery_code_saved()?;
+    }
+    failure.map_or(Ok(()), Err)?;
+    code_for.map_or(Ok(()), |name| offer_code(&context.for_user(&name)))
 }
 
 /// Keeps the promise that a saved message is sent with the user's next command.

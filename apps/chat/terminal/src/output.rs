@@ -13,11 +13,13 @@ pub(crate) struct CommandOutput {
     pub(crate) failure: Option<CommandError>,
     /// The user who is offered their new recovery code after the output.
     pub(crate) code_for: Option<String>,
+    /// True if the output shows the stored recovery code, whose file is deleted only afterwards.
+    pub(crate) shows_stored_code: bool,
 }
 
 impl CommandOutput {
     pub(crate) fn new(value: Value, text: impl Into<String>) -> Self {
-        Self { value, text: text.into(), failure: None, code_for: None }
+        Self { value, text: text.into(), failure: None, code_for: None, shows_stored_code: false }
     }
 
     /// Creates an output with the cluster's response as its JSON and `text` as its text.

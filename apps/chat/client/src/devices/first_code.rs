@@ -9,6 +9,7 @@ use crate::session::ChatSession;
 use outvote_chat_core::devices::{Chain, RecoveryCode};
 use outvote_client_dir::files;
 use outvote_client_dir::identities::{RECOVERABLE, RECOVERY_CODE};
+use outvote_types::PublicKey;
 use outvote_util::os::Lock;
 use std::fs;
 use std::io::ErrorKind;
@@ -26,6 +27,21 @@ impl ChatSession {
     /// Returns the recovery code that the user has not saved yet, if there is one.
     pub fn unsaved_recovery_code(&self) -> Result<Option<RecoveryCode>, Error> {
         Ok(files::read_secret(&self.recovery_code_file()?)?.and_then(|text| RecoveryCode::parse(&text)))
+    }
+
+    /// Writes a new recovery code to its file, where it stays until the user has saved it.
+    pub fn store_recovery_code(&self, code: &RecoveryCode) -> Result<(), Error> {
+        Ok(files::replace(&self.recovery_code_file()?, format!("{code}\n").as_bytes())?)
+    }
+
+    /// Deletes the file with the recovery code.
+    pub fn delete_recovery_code_file(&self) -> Result<(), Error> {
+        remove(&self.recovery_code_file()?)
+    }
+
+    /// Returns the key of the recovery code that still waits for the user's room keys.
+    fn unshared_code(&self) -> Result<Option<PublicKey>, Error> {
+        Ok(self.keyring()?.and_then(|keyring| keyring.read(|data| data.unshared_code.read())))
     }
 
     /// Creates a recovery code if the user has none, except in a demo. Returns the code unless the
@@ -48,7 +64,7 @@ impl ChatSession {
             None if has_code(&devices.chain) => return Ok(None),
             None => {
                 let code = RecoveryCode::generate();
-                files::replace(&path, format!("{code}\n").as_bytes())?;
+                self.store_recovery_code(&code)?;
                 code
             }
         };
@@ -56,18 +72,20 @@ impl ChatSession {
             devices.replace_recovery_code(self, &code).await?;
         }
         let key = code.keys().public_key();
-        if self.require_keyring()?.read(|data| data.unshared_code.read()) == Some(key) {
+        if self.unshared_code()? == Some(key) {
             self.with_deadline(Box::pin(self.share_room_keys(key))).await?;
         }
         Ok(Some(code))
     }
 
-    /// Deletes the file with the recovery code, after the user has saved the code elsewhere. From
-    /// then on, the backups of a replica in this directory leave out the user's keys.
+    /// Deletes the file with the recovery code, after the user has saved the code elsewhere. Once
+    /// the code has the room keys, the backups of a replica here leave out the user's keys.
     pub fn confirm_recovery_code_saved(&self) -> Result<(), Error> {
-        let path = self.recovery_code_file()?;
-        remove(&path)?;
-        Ok(files::replace(&path.with_extension(RECOVERABLE), b"")?)
+        self.delete_recovery_code_file()?;
+        if self.unshared_code()?.is_none() {
+            files::replace(&self.recovery_code_file()?.with_extension(RECOVERABLE), b"")?;
+        }
+        Ok(())
     }
 
     /// Returns true if the user should be asked whether to create a recovery code, which happens
@@ -89,7 +107,7 @@ impl ChatSession {
     }
 
     /// Deletes an unsaved code that was replaced or removed, and tells backups whether the user has
-    /// a code outside this directory.
+    /// a code outside this directory that opens their rooms.
     pub(super) fn update_recovery_files(&self, chain: &Chain) -> Result<(), Error> {
         let path = self.recovery_code_file()?;
         if let Some(code) = self.unsaved_recovery_code()? {
@@ -99,7 +117,9 @@ impl ChatSession {
             }
         }
         let marker = path.with_extension(RECOVERABLE);
-        match (has_code(chain) && !path.exists(), marker.exists()) {
+        let unshared = self.unshared_code()?;
+        let opens_rooms = chain.listed().any(|(key, record)| record.is_code && Some(*key) != unshared);
+        match (opens_rooms && !path.exists(), marker.exists()) {
             (true, false) => Ok(files::replace(&marker, b"")?),
             (false, true) => remove(&marker),
             _ => Ok(()),

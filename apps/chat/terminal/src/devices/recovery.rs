@@ -25,7 +25,7 @@ pub(super) const OLDER_CODE: &str = "Your recovery code was made by an older ver
 /// devices.
 ///
 /// If you have not saved the code that joining created, this shows that code, and deletes its file.
-/// Otherwise the new code replaces your previous one. It is shown only once, and is not stored.
+/// Otherwise the new code replaces your previous one. It is shown only once, and is not kept.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat devices code")]
 pub(super) struct Code {}
@@ -88,15 +88,20 @@ impl Code {
         if context.unsaved_recovery_code()?.is_some()
             && let Some(code) = Box::pin(context.ensure_recovery_code()).await?
         {
-            context.confirm_recovery_code_saved()?;
             let value = json!({"code": code.to_string(), "key": code.keys().public_key().to_hex()});
-            return Ok(CommandOutput::new(value, format_code(&code)));
+            return Ok(CommandOutput {
+                shows_stored_code: true,
+                ..CommandOutput::new(value, format_code(&code))
+            });
         }
         let mut own = DeviceState::of(context).await?;
         let old: Vec<_> =
             own.chain.listed().filter(|(_, record)| record.is_code).map(|(key, _)| *key).collect();
         let code = RecoveryCode::generate();
+        // Otherwise an interruption would leave a listed code that nobody has seen.
+        context.store_recovery_code(&code)?;
         if let Err(failure) = own.replace_recovery_code(context, &code).await {
+            context.delete_recovery_code_file()?;
             return show_pending_code(Some(&code), failure.into());
         }
         let key = code.keys().public_key();
@@ -108,7 +113,8 @@ impl Code {
             json!({"code": code.to_string(), "key": key.to_hex()}),
             text.collect::<Vec<_>>().join("\n"),
         );
-        Ok(CommandOutput { failure: context.share_room_keys(key).await.err().map(Into::into), ..output })
+        let failure = context.share_room_keys(key).await.err().map(Into::into);
+        Ok(CommandOutput { failure, shows_stored_code: true, ..output })
     }
 }
 

@@ -71,6 +71,11 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
         let history = chat(&stage, (home, name), &["history", "diary"]);
         assert!(history.contains(&format!("{name}: only {name} knows")), "{history}");
     }
+    if cfg!(target_os = "linux") {
+        // A code that could not be printed does not count as saved.
+        let mut showing = stage.command(&["chat", "devices", "code", "--home", home, "--as", "cy"]);
+        assert!(!showing.stdout(fs::File::create("/dev/full").unwrap()).output().unwrap().status.success());
+    }
     assert_eq!(stage.json(&["backup", "second", "--home", home])["without_client_keys"], false);
     chat(&stage, (home, "cy"), &["devices", "code"]);
     assert_eq!(stage.json(&["backup", "second", "--home", home])["without_client_keys"], true);

@@ -64,7 +64,6 @@ export async function exportRoom(chat: Chat, name: string, title: string, onProg
       }
     }
   }
-  // `outvote chat import` creates an encrypted room unless the export says that it was public.
   const access = chat.rooms.info(name)?.access === 'public' && !chat.encryption.isRoomEncrypted(name) ? 'public' : 'invite-only';
   const json = {
     access,
