@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-Dk_O2pUG.js";
