@@ -183,7 +183,24 @@ impl World {
         files.map(|one| one.text.clone()).collect()
     }
 
+    /// Tells the model the recovery codes that joining has created, because a backup contains them.
+    fn save_first_codes(&mut self) {
+        for who in self.model.people.keys().copied().collect::<Vec<_>>() {
+            if self.user_file(who, "recovery-code").exists() {
+                let code = self.chat(who, "devices code")["code"].as_str().unwrap().into();
+                self.model.people.get_mut(who).unwrap().code = Some(code);
+            }
+        }
+    }
+
+    fn user_file(&self, who: Person, extension: &str) -> std::path::PathBuf {
+        self.stage.path(self.home(who)).join(format!("client/identities/{who}.{extension}"))
+    }
+
     pub(super) fn back_up(&mut self, damage: Damage) {
+        self.save_first_codes();
+        // The model needs the operator's own device back, which a saved code would leave out.
+        let _ = fs::remove_file(self.user_file(self.operator, "recoverable"));
         let (dir, owner) = (format!("backup{}-{damage:?}", self.new_id()), self.operator);
         let files = self.intact_files();
         until("the backup has every file", PATIENCE, || {

@@ -111,6 +111,8 @@ fn users_a_bot_and_a_former_operator_follow_two_successors_of_one_backup() {
     the_bot_replies(&mut world);
     let rooms = world.run(EVE, "chat rooms").out;
     assert!(rooms.contains("lobby  (2 new"), "{rooms}");
+    // This successor too has the recovery code that Eve has replaced.
+    world.repeat(&[]);
     // Only Eve's own room may take the name of the one that she has lost.
     world.chat(ADA, "create den");
     world.chat(ADA, "invite den ben");
