@@ -45,6 +45,9 @@ pub(crate) struct Create {
     /// Creates a room that all members of the lobby and the operator of every replica can read.
     #[arg(long)]
     public: bool,
+    /// Creates a private room, which is the default.
+    #[arg(long, conflicts_with = "public")]
+    invite_only: bool,
 }
 
 /// Joins a public room by its name, or any room with an invitation link.
@@ -179,13 +182,14 @@ fn latest(room: &RoomSummary, people: &People) -> String {
 
 impl Create {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let access = if self.public { Access::Public } else { Access::InviteOnly };
-        let room = if self.public {
-            public_room_name(context, &self.room).await?
-        } else {
+        let is_private = self.invite_only || !self.public;
+        let access = if is_private { Access::InviteOnly } else { Access::Public };
+        let room = if is_private {
             private_room_id(context, &self.room).await?
+        } else {
+            public_room_name(context, &self.room).await?
         };
-        if context.is_encrypted(&room) && (self.public || !context.require_keyring()?.is_being_created(&room))
+        if context.is_encrypted(&room) && !(is_private && context.require_keyring()?.is_being_created(&room))
         {
             if is_done(context, &room, access).await? {
                 return Ok(already(&room));
