@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 
 /// How often the client's own condition is read, which costs no traffic.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
-/// The pause between two surveys doubles while nothing changes, because a status has kilobytes.
+/// The pause between two surveys grows while nothing changes, because a status has kilobytes.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
@@ -24,7 +24,8 @@ pub struct HealthWatch {
 
 impl Health {
     /// Follows the health of the client's cluster. The replicas are asked again when a connection
-    /// opens or closes, when the client's requests stall, and at least once a minute.
+    /// opens or closes, when the members change, when the client's requests stall, and at least
+    /// once a minute.
     ///
     /// # Panics
     /// Panics outside a Tokio runtime.
@@ -50,6 +51,7 @@ impl HealthWatch {
 /// them, because it closes that member's connection.
 #[derive(PartialEq, Eq)]
 struct Symptoms {
+    epoch: u64,
     connected: Vec<bool>,
     is_stalled: bool,
 }
@@ -57,17 +59,25 @@ struct Symptoms {
 impl Symptoms {
     async fn of(client: &Client) -> Result<Self, ClientError> {
         let connected = client.connections().await?.iter().map(|state| state.up).collect();
-        Ok(Self { connected, is_stalled: client.is_stalled().await })
+        let epoch = client.committee().committee.epoch.0;
+        Ok(Self { epoch, connected, is_stalled: client.is_stalled().await })
     }
+}
+
+/// Returns the pause after a survey that has found nothing new. An obstacle can end without a
+/// symptom, as when a member has caught up, so the pause then grows more slowly.
+fn longer(pause: Duration, health: &Health) -> Duration {
+    let growth = if *health == Health::Writable { pause } else { pause / 4 };
+    LONGEST_PAUSE.min(pause + growth)
 }
 
 async fn follow(client: Client, latest: watch::Sender<Option<Health>>) -> Result<Infallible, ClientError> {
     let mut pause = FIRST_PAUSE;
     loop {
         let symptoms = Symptoms::of(&client).await?;
-        let health = Some(Health::of(&client).await?);
-        let is_new = latest.send_if_modified(|known| std::mem::replace(known, health.clone()) != health);
-        pause = if is_new { FIRST_PAUSE } else { LONGEST_PAUSE.min(2 * pause) };
+        let health = Health::of(&client).await?;
+        let is_new = latest.send_if_modified(|known| known.replace(health.clone()).as_ref() != Some(&health));
+        pause = if is_new { FIRST_PAUSE } else { longer(pause, &health) };
         let due = Instant::now() + pause;
         while Instant::now() < due {
             sleep(CHECK_INTERVAL).await;
@@ -76,5 +86,25 @@ async fn follow(client: Client, latest: watch::Sender<Option<Health>>) -> Result
                 break;
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FIRST_PAUSE, LONGEST_PAUSE, longer};
+    use crate::Health;
+    use std::time::Duration;
+
+    #[test]
+    fn a_banner_outlasts_its_obstacle_by_a_quarter_and_a_long_one_costs_a_survey_a_minute() {
+        let health = Health::CatchingUp { who: Vec::new(), needed: 1 };
+        let mut age = Duration::ZERO;
+        let mut pause = FIRST_PAUSE;
+        for _ in 0..20 {
+            assert!(pause <= FIRST_PAUSE + age / 4, "{pause:?} after {age:?}");
+            age += pause;
+            pause = longer(pause, &health);
+        }
+        assert_eq!(pause, LONGEST_PAUSE);
     }
 }
