@@ -4,7 +4,7 @@ use super::card;
 use outvote_node::status::{ChangeStatus, LearnerStatus};
 use outvote_session::CommitteeFile;
 use outvote_types::{Member, PublicKey};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -23,17 +23,30 @@ struct Owners {
     proposed: BTreeMap<PublicKey, PublicKey>,
     /// Each person's link key in the latest committee that lists the person.
     link_keys: BTreeMap<PublicKey, PublicKey>,
+    /// The link keys in the latest committee.
+    voting: BTreeSet<PublicKey>,
 }
 
 impl Owners {
     fn of(&self, link_key: &PublicKey) -> Option<PublicKey> {
         self.members.get(link_key).or_else(|| self.proposed.get(link_key)).copied()
     }
+
+    /// Returns the key under which this peer dials the person, so that her return ends the slow
+    /// dialling. A voter keeps her member's key, because that also has reserved handshakes.
+    fn link_key(&self, person: PublicKey) -> PublicKey {
+        let listed = self.link_keys.get(&person);
+        let voting = listed.filter(|key| self.voting.contains(*key));
+        let mut new = self.proposed.iter().filter(|(key, _)| !self.members.contains_key(*key));
+        let proposed = new.find(|(_, owner)| **owner == person).map(|(key, _)| key);
+        voting.or(proposed).or(listed).copied().unwrap_or(person)
+    }
 }
 
 impl People {
     pub(super) fn on_committee(&self, file: &CommitteeFile) {
         self.0.send_modify(|owners| {
+            owners.voting = file.committee.members.iter().map(|member| member.link_key).collect();
             for (member, address) in file.committee.members.iter().zip(&file.addresses) {
                 let owner = owners.members.entry(member.link_key).or_insert(member.link_key);
                 if *owner == member.link_key {
@@ -71,7 +84,7 @@ impl People {
     }
 
     pub(super) fn link_key(&self, person: PublicKey) -> PublicKey {
-        self.0.borrow().link_keys.get(&person).copied().unwrap_or(person)
+        self.0.borrow().link_key(person)
     }
 }
 
@@ -79,4 +92,24 @@ impl People {
 pub(super) fn link_key_and_owner(proposed: &LearnerStatus) -> (PublicKey, PublicKey) {
     let member = Member { consensus_key: proposed.consensus_key, link_key: proposed.link_key };
     (member.link_key, card::owner(&member, &proposed.address))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Owners;
+    use outvote_types::PublicKey;
+
+    #[test]
+    fn a_stream_counts_for_the_replica_that_this_peer_dials() {
+        let [ada, old, new] = [1, 2, 3].map(|byte| PublicKey([byte; 32]));
+        let mut owners = Owners::default();
+        assert_eq!(owners.link_key(ada), ada);
+        owners.proposed.insert(new, ada);
+        assert_eq!(owners.link_key(ada), new, "a new friend");
+        owners.members.insert(old, ada);
+        owners.link_keys.insert(ada, old);
+        assert_eq!(owners.link_key(ada), new, "a former voter");
+        owners.voting.insert(old);
+        assert_eq!(owners.link_key(ada), old, "a voter");
+    }
 }
