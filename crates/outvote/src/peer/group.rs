@@ -145,7 +145,8 @@ impl<M: StateMachine> Peer<M> {
 
     /// Makes this voter tell `lie` until it stops, or follow the protocol again after `None`. The
     /// other peers get an [`Event::Liar`](super::Event::Liar) once it has signed a contradiction,
-    /// as [`Lie::Equivocate`] does. Most other lies leave no proof, and are only outvoted.
+    /// as [`Lie::Equivocate`] does. Most other lies leave no proof, and are only outvoted. A voter
+    /// whose lie was proven cannot vote again, so [`propose`](Self::propose) a replacement.
     ///
     /// # Errors
     /// Fails unless the group is a [`GroupKind::Demo`] and the program has the feature `demo`.

@@ -16,12 +16,14 @@ pub(crate) struct Friend {
     pub(crate) directory: PathBuf,
     first_port: u16,
     pub(crate) version: u32,
+    /// Whether the replica erases its history within seconds, from its next start on.
+    pub(crate) forgets: bool,
     process: Option<(KillOnDrop, Receiver<String>)>,
 }
 
 impl Friend {
     pub(crate) const fn new(number: usize, directory: PathBuf, first_port: u16, version: u32) -> Self {
-        Self { number, directory, first_port, version, process: None }
+        Self { number, directory, first_port, version, forgets: false, process: None }
     }
 
     pub(crate) fn start(&mut self, backup: Option<&str>) {
@@ -30,6 +32,7 @@ impl Friend {
             .arg(&self.directory)
             .args([self.number.to_string(), self.first_port.to_string(), format!("v{}", self.version)])
             .args(backup)
+            .env("OUTVOTE_LIMITS__FORGET_AFTER", if self.forgets { "4s" } else { "never" })
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()

@@ -2,7 +2,7 @@
 //! and with victims that a seed chooses. After each day, every database must equal the record of
 //! the confirmed commands.
 //!
-//! `MONTH_SEED` sets the seed, and `MONTH_DAYS` the length. Every eight days have each mishap once.
+//! `MONTH_SEED` sets the seed, and `MONTH_DAYS` the length. Every week has each mishap once.
 
 #![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
 
@@ -17,15 +17,16 @@ const FRIENDS: usize = 5;
 
 type Mishap = (&'static str, fn(&mut Month));
 
-const MISHAPS: [Mishap; 8] = [
+/// The last one ends the first week. From then on, the replicas rewrite their databases every few
+/// seconds, which slows every copy of the state.
+const MISHAPS: [Mishap; 7] = [
     ("kill", Month::kill),
     ("sleep", Month::sleep),
     ("backup", Month::restore_backup),
     ("lost disk", Month::lose_disk),
-    ("leaver", Month::hand_over_vote),
+    ("liar and leaver", Month::replace_liar),
     ("fix", Month::roll_out_fix),
     ("forgotten history", Month::forget_history),
-    ("liar", Month::lie),
 ];
 
 struct Month {
@@ -46,11 +47,12 @@ fn every_database_has_each_confirmed_message_once_after_a_month_of_mishaps() {
     let started = Instant::now();
     let mut month = Month::begin(setting("MONTH_SEED", 1));
     let mut ahead = Vec::new();
-    for day in 1..=setting("MONTH_DAYS", 5) {
+    for day in 1..=setting("MONTH_DAYS", 7) {
         if ahead.is_empty() {
             ahead = MISHAPS.to_vec();
         }
-        let (name, mishap) = ahead.swap_remove(month.below(ahead.len()));
+        let held_back = usize::from(day < 7);
+        let (name, mishap) = ahead.remove(month.below(ahead.len() - held_back));
         println!("day {day} at {:.1?}: {name}", started.elapsed());
         mishap(&mut month);
         month.chat(&[]);
@@ -223,8 +225,7 @@ impl Month {
     }
 
     /// The friend without a vote takes over one. The leaver stays in the chat, and restarts later.
-    fn hand_over_vote(&mut self) {
-        let [leaver, helper, ..] = self.shuffled_voters();
+    fn hand_over_vote(&mut self, leaver: usize, helper: usize) {
         let heir = (0..FRIENDS).find(|friend| !self.voters.contains(friend)).unwrap();
         self.friends[helper].ask(&format!("propose {leaver} {}", self.friends[heir].ask("card")));
         self.voters.iter_mut().filter(|voter| **voter == leaver).for_each(|voter| *voter = heir);
@@ -259,6 +260,12 @@ impl Month {
         let [away, others @ ..] = self.shuffled_voters();
         self.friends[away].quit();
         let missed: u64 = self.friends[others[0]].ask("executed").parse().unwrap();
+        for (number, friend) in self.friends.iter_mut().enumerate() {
+            if !std::mem::replace(&mut friend.forgets, true) && number != away {
+                friend.quit();
+                friend.start(None);
+            }
+        }
         self.chat(&[away]);
         for other in others {
             self.friends[other].until("rid of the blocks", |friend| {
@@ -268,11 +275,9 @@ impl Month {
         self.friends[away].start(None);
     }
 
-    /// An earlier liar who still has a vote lies again, so that the voters never include two.
-    fn lie(&mut self) {
-        let is_known = |voter: &usize| self.liars.contains(&format!("liar {voter}"));
-        let known = self.voters.iter().copied().find(is_known);
-        let liar = known.unwrap_or_else(|| self.shuffled_voters()[0]);
+    /// A proven liar cannot vote again, so the group survives no other mishap until she has left.
+    fn replace_liar(&mut self) {
+        let [liar, helper, ..] = self.shuffled_voters();
         let accusation = format!("liar {liar}");
         self.liars.insert(accusation.clone());
         self.friends[liar].ask("lie");
@@ -282,5 +287,6 @@ impl Month {
                 .until("accusing the liar", |friend| friend.facts().contains_key(&accusation));
         }
         self.friends[liar].ask("repent");
+        self.hand_over_vote(liar, helper);
     }
 }

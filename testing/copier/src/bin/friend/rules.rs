@@ -1,7 +1,6 @@
 //! The messenger's state machine.
 
 use outvote::prelude::*;
-use std::time::Duration;
 
 const MESSAGES: Table<u64, String> = Table::new("messages").tracked();
 const COUNT: Table<(), u64> = Table::new("count");
@@ -18,8 +17,6 @@ pub(crate) enum Command {
 pub(crate) struct Chat(pub(crate) String);
 
 impl StateMachine for Chat {
-    const FORGET_AFTER: Option<Duration> = Some(Duration::from_secs(4));
-
     type Command = Command;
     type Output = u64;
     type Query = Cursor;
