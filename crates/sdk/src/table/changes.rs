@@ -2,9 +2,12 @@
 //!
 //! Each write gives its row the table's next revision, and drops the row's earlier one. The record
 //! therefore grows with the number of keys, not of writes. Its tables' names are stored.
+//!
+//! A table may have rows from before it was tracked. Each write also scans a few rows for those,
+//! and the record is not served until that scan has reached the table's end.
 
 use crate::codec::Codec;
-use crate::table::{Key, ReadState, Table};
+use crate::table::{Key, ReadState, Table, prefix_end};
 use crate::typed_client::Cursor;
 use outvote_application::{StateReader, StateWriter};
 use outvote_types::Digest;
@@ -14,6 +17,12 @@ use serde::{Deserialize, Serialize};
 pub(super) const CHANGES: Table<(String, u64), Vec<u8>> = Table::new("outvote/changes");
 /// The latest revision of each changed row, by the digest of its state key, which may be long.
 pub(super) const REVISIONS: Table<Digest, u64> = Table::new("outvote/revisions");
+/// The state key at which each table's scan continues, or `None` once it has ended.
+pub(super) const SCANS: Table<String, Option<Vec<u8>>> = Table::new("outvote/scans");
+
+/// A write adds at most one row, so a scan that takes two steps reaches the end. This number is
+/// replicated, and must never change.
+const SCAN_ROWS: usize = 2;
 
 /// A page ends at either limit, which keeps it below the size limit of a response.
 const PAGE_ROWS: usize = 512;
@@ -44,8 +53,9 @@ impl<K: Key, V: Codec> Table<K, V> {
     /// `Table::new("messages").tracked()`. Each row then takes two more entries in the state, and
     /// the key of a removed row stays there.
     ///
-    /// Only writes are recorded. If the table already has rows, add a command that inserts each of
-    /// them again, in the order of their keys. Queries fail until it has reached the first row.
+    /// If the table already has rows, add a command that inserts each of them again, in any order
+    /// and in as many batches as you like. Queries fail until the record has every row. Never
+    /// remove `tracked()` again, because the record would lack the writes from then on.
     #[must_use]
     pub const fn tracked(mut self) -> Self {
         self.is_tracked = true;
@@ -56,7 +66,7 @@ impl<K: Key, V: Codec> Table<K, V> {
     /// from a query, and `Peer::events` delivers every change without gaps.
     ///
     /// The query is rejected with the code `untracked-table` unless the table is
-    /// [`tracked`](Self::tracked).
+    /// [`tracked`](Self::tracked), and the record has all of its earlier rows.
     #[must_use]
     pub fn changes(&self, state: &impl ReadState, from: Cursor) -> Changes<K, V> {
         let state = self.checked(state);
@@ -88,13 +98,32 @@ impl<K: Key, V: Codec> Table<K, V> {
     }
 
     fn is_fully_tracked(&self, state: StateReader<'_>) -> bool {
-        let is_recorded = |(key, _): &(Vec<u8>, _)| REVISIONS.contains_key(&state, &Digest::of(key));
-        self.is_tracked && state.prefix(&self.start(), 1).iter().all(is_recorded)
+        self.is_tracked && self.unscanned(state, 1).is_none_or(|rows| rows.is_empty())
+    }
+
+    /// Returns the state keys of the scan's next rows, or `None` if the scan has ended.
+    fn unscanned(&self, state: StateReader<'_>, limit: usize) -> Option<Vec<Vec<u8>>> {
+        let from = SCANS.get(&state, self.name).unwrap_or_else(|| Some(self.start()))?;
+        let rows = state.range(&from, &prefix_end(&self.start()), limit);
+        Some(rows.into_iter().map(|(state_key, _)| state_key).collect())
+    }
+
+    /// Records a write to the row with this state key, and continues the scan.
+    pub(super) fn record(&self, state: &mut StateWriter<'_>, state_key: Vec<u8>) {
+        revise(state, self.name, state_key);
+        let Some(rows) = self.unscanned(state.reader(), SCAN_ROWS) else { return };
+        let next = rows.get(SCAN_ROWS - 1).map(|last| [last.as_slice(), &[0]].concat());
+        SCANS.insert(state, self.name, &next);
+        for row in rows {
+            if !REVISIONS.contains_key(state, &Digest::of(&row)) {
+                revise(state, self.name, row);
+            }
+        }
     }
 }
 
 /// Gives the row with this state key the next revision of its table.
-pub(super) fn record(state: &mut StateWriter<'_>, table: &str, state_key: Vec<u8>) {
+fn revise(state: &mut StateWriter<'_>, table: &str, state_key: Vec<u8>) {
     let latest = CHANGES.prefix(state, table).next_back().map_or(0, |((_, revision), _)| revision);
     let row = Digest::of(&state_key);
     if let Some(earlier) = REVISIONS.get(state, &row) {

@@ -3,7 +3,7 @@
 use crate::codec::Codec;
 use crate::schema::Tracer;
 use crate::state_machine::StateMachine;
-use crate::table::changes::{CHANGES, REVISIONS};
+use crate::table::changes::{CHANGES, REVISIONS, SCANS};
 use crate::table::{Key, Table};
 use outvote_application::schema::{Shape, TableShape};
 
@@ -30,7 +30,7 @@ impl TableList {
         shape.former = former;
         self.tables.push((table.name(), shape));
         if table.is_tracked && !self.tables.iter().any(|(name, _)| *name == CHANGES.name()) {
-            self.add(CHANGES).add(REVISIONS);
+            self.add(CHANGES).add(REVISIONS).add(SCANS);
         }
         self
     }

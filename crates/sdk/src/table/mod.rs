@@ -161,7 +161,7 @@ impl<K: Key, V: Codec> Table<K, V> {
                 }
             }
             if self.is_tracked {
-                changes::record(state, self.name, bytes[..key_length].to_vec());
+                self.record(state, bytes[..key_length].to_vec());
             }
         });
     }
@@ -170,7 +170,7 @@ impl<K: Key, V: Codec> Table<K, V> {
     pub fn remove(&self, state: &mut StateWriter<'_>, key: &(impl AsKey<K> + ?Sized)) {
         self.with_key(key, |key| {
             if self.is_tracked && state.get(key).is_some() {
-                changes::record(state, self.name, key.clone());
+                self.record(state, key.clone());
             }
             state.delete(key);
             if self.active_format(self.checked(state)) > 1 {

@@ -47,6 +47,14 @@ impl Cursor {
         [0, cluster].contains(&self.cluster).then_some(Self { cluster, ..self })
     }
 
+    /// Labels a position in a table's changes with the `QUERY_VERSION` under which they were read.
+    /// Such a cursor has no use for a position within a block.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_query_version(self, version: u16) -> Self {
+        Self { position: version.into(), ..self }
+    }
+
     /// Returns the block of the next operation.
     #[doc(hidden)]
     #[must_use]
