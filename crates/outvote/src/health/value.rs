@@ -43,7 +43,8 @@ pub enum Health {
     Stuck { who: Vec<PublicKey>, needed: usize },
     /// This [`Peer`](crate::Peer) has not founded or joined a group yet.
     NotJoined,
-    /// The members report no obstacle, but too few of them give this program matching responses.
+    /// The members report no obstacle, but they do not confirm this program's commands, or too few
+    /// of them give it matching responses. A liar may be withholding a vote that is needed.
     NoResponse,
 }
 

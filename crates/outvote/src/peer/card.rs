@@ -32,6 +32,10 @@ impl Card {
     pub fn key(&self) -> PublicKey {
         owner(&self.0.member(), &self.0.learner().address)
     }
+
+    pub(super) fn is_signed(&self) -> bool {
+        signer(&self.0.member(), &self.0.learner().address).is_some()
+    }
 }
 
 impl fmt::Display for Card {

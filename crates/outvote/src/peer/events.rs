@@ -73,6 +73,8 @@ impl<M: StateMachine<Query: Send, Response: Send, Error: Send>> Peer<M> {
     /// [`Table::changes`](crate::Table::changes) and decides what each caller may see. Enough
     /// voters confirm each page that one of them is honest. The stream has no gaps, however long
     /// this peer was away. A row that has changed several times in the meantime arrives only once.
+    /// If the group's history is no longer the one that led to `from`, the stream ends with
+    /// [`PeerError::OutdatedCursor`].
     pub fn events<K: Send + 'static, V: Send + 'static>(&self, from: Cursor) -> Events<K, V>
     where
         M: StateMachine<Query = Cursor, Response = Changes<K, V>>,
@@ -154,7 +156,8 @@ impl Reported {
         }
         let mut news = Vec::new();
         // The group's obstacle explains a missing response better than the reader can.
-        let health = match (&state.health, reading) {
+        let writing = state.is_sending_stalled.then_some(Health::NoResponse);
+        let health = match (&state.health, reading.or(writing)) {
             (Some(Health::Writable), Some(obstacle)) | (_, Some(obstacle @ Health::NeedsUpdate { .. })) => {
                 Some(obstacle)
             }

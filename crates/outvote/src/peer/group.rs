@@ -3,7 +3,7 @@
 use super::directory::{blocking, has_joined};
 use super::handle::Inner;
 use super::invitation::repeated;
-use super::people::{People, link_key_and_owner};
+use super::people::{People, signer};
 use super::supervisor::{Phase, Running, until_running};
 use super::{Card, GroupKind, Invitation, Peer, PeerError};
 use crate::setup::{self, NewCluster};
@@ -114,13 +114,17 @@ impl<M: StateMachine> Peer<M> {
     /// state.
     ///
     /// # Errors
-    /// Fails if this peer has no vote, if too few voters would remain, or if too many would change.
+    /// Fails if this peer has no vote, if a card lacks its owner's signature, if too few voters
+    /// would remain, or if too many would change.
     pub fn propose(&self, leave: &[PublicKey], join: &[Card]) -> Result<(), PeerError> {
         let node = self.replica()?;
         let voters = voters_in(&node.committee().committee, &self.inner.people);
         let joining: Vec<_> = join.iter().map(Card::key).collect();
         if let Some(stranger) = leave.iter().find(|key| !voters.contains(key)) {
             return Err(PeerError::NotAVoter(*stranger));
+        }
+        if let Some(unsigned) = join.iter().find(|card| !card.is_signed()) {
+            return Err(PeerError::UnknownVoter(unsigned.key()));
         }
         if let Some(twice) = repeated(&joining) {
             return Err(PeerError::TwoVotes(twice));
@@ -189,7 +193,7 @@ fn voters_in(committee: &Committee, people: &People) -> Vec<PublicKey> {
 }
 
 /// Returns the open proposals that this peer may approve and has not. It leaves out those that
-/// would give a person two votes.
+/// would give a person two votes, or a vote in the name of a person who has not signed for it.
 pub(super) fn proposals(node: &NodeHandle, people: &People) -> Vec<Proposal> {
     let committee = &node.committee().committee;
     let Some(me) = node.place() else { return Vec::new() };
@@ -197,7 +201,7 @@ pub(super) fn proposals(node: &NodeHandle, people: &People) -> Vec<Proposal> {
     let describe = |change: &ChangeStatus| {
         let leave: Vec<_> =
             change.leave.iter().map(|id| voters.get(usize::from(*id)).copied()).collect::<Option<_>>()?;
-        let join: Vec<_> = change.come.iter().map(|new| link_key_and_owner(new).1).collect();
+        let join: Vec<_> = change.come.iter().map(signer).collect::<Option<_>>()?;
         let next: Vec<_> =
             voters.iter().filter(|voter| !leave.contains(voter)).chain(&join).copied().collect();
         let mode = Some(change.mode).filter(|mode| *mode != committee.mode);

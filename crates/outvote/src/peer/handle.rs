@@ -7,7 +7,7 @@ use super::supervisor::{Phase, Running, State, Supervisor, until_running};
 use super::transports::{ByPerson, NoNetwork};
 use super::{Card, GroupKind, PeerError};
 use crate::Health;
-use outvote_client::{ClientError, Connector, SessionKey};
+use outvote_client::{ClientError, Connector, OutboxError, Outcome, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::InitialState;
 use outvote_node::{NodeDir, NodeHandle};
@@ -139,22 +139,35 @@ impl<M: StateMachine> Peer<M> {
         self.inner.card.clone()
     }
 
-    /// Stores a command on disk, and returns its output once the group has executed it.
+    /// [Queues](Self::queue) a command, and returns its [output](Queued::output) once the group has
+    /// executed it.
     ///
-    /// The command is executed exactly once, after this peer's earlier ones, even if you drop this
-    /// future or the program is killed in the meantime. The call waits for as long as the group
-    /// cannot write, and the [events](Self::events) say why. Never send a command again because it
-    /// takes long.
+    /// The call waits for as long as the group cannot write, and the [events](Self::events) say
+    /// why. Never send a command again because it takes long. If you drop this future or the
+    /// program is killed, the command is executed either once or, if it was not stored yet, never.
+    /// Call `queue` to learn when it is safe, for example before you clear the user's draft.
     ///
     /// # Errors
-    /// Fails if the state machine rejects the command, or if it cannot be stored. After
-    /// [`CallError::Postponed`], the command is stored, and is sent when the peer is opened again.
+    /// Fails like `queue` and `output`.
     pub async fn send(&self, command: M::Command) -> Result<M::Output, CallError<M>> {
+        let queued = self.queue(command).await?;
+        queued.output().await
+    }
+
+    /// Stores a command on disk, without waiting for the group.
+    ///
+    /// Once this has returned, the command is executed exactly once, after this peer's earlier
+    /// ones, even if you drop the result or the program is killed.
+    ///
+    /// # Errors
+    /// Fails if the command cannot be stored, or if the peer has stopped.
+    pub async fn queue(&self, command: M::Command) -> Result<Queued<M>, CallError<M>> {
         let command = encode_checked(&command).map_err(CallError::Encode)?;
+        let (stored, storing) = oneshot::channel();
         let (outcome, finished) = oneshot::channel();
-        self.inner.jobs.send(Job { command, outcome }).await.map_err(|_| ClientError::Closed)?;
-        let outcome = finished.await.map_err(|_| CallError::Postponed)?.map_err(CallError::Outbox)?;
-        decode_output(&answer_of(&outcome))
+        self.inner.jobs.send(Job { command, stored, outcome }).await.map_err(|_| ClientError::Closed)?;
+        storing.await.map_err(|_| ClientError::Closed)?.map_err(CallError::Outbox)?;
+        Ok(Queued { finished, machine: PhantomData })
     }
 
     /// Returns the commands that are stored but not confirmed yet, oldest first, so that a screen
@@ -199,6 +212,30 @@ impl<M: StateMachine> Peer<M> {
 
     pub(super) fn running(&self) -> Result<Running, PeerError> {
         self.inner.state.borrow().running()
+    }
+}
+
+/// A command that [`Peer::queue`] has stored. Dropping this does not cancel the command.
+pub struct Queued<M> {
+    finished: oneshot::Receiver<Result<Outcome, OutboxError>>,
+    machine: PhantomData<fn() -> M>,
+}
+
+impl<M: StateMachine> Queued<M> {
+    /// Waits until the group has executed the command, and returns its output.
+    ///
+    /// # Errors
+    /// Fails if the state machine rejects the command. After [`CallError::Postponed`], the command
+    /// is sent when the peer is opened again.
+    pub async fn output(self) -> Result<M::Output, CallError<M>> {
+        let outcome = self.finished.await.map_err(|_| CallError::Postponed)?.map_err(CallError::Outbox)?;
+        decode_output(&answer_of(&outcome))
+    }
+}
+
+impl<M> fmt::Debug for Queued<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Queued").finish_non_exhaustive()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Card, PeerError, card};
 use outvote_session::CommitteeFile;
-use outvote_types::{Member, Mode, PublicKey};
+use outvote_types::{Mode, PublicKey};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -46,16 +46,12 @@ impl Invitation {
         members.map(|(member, address)| card::owner(member, address)).collect()
     }
 
-    /// Returns a voter who has not signed for its replica, in a group that peers have founded. The
-    /// founder can write a friend's key as the link key of a replica whose vote it keeps.
-    fn unsigned_voter(&self, own: &Member) -> Option<PublicKey> {
-        let committee = &self.file.committee;
-        let members = committee.members.iter().zip(&self.file.addresses);
-        let (signed, unsigned): (Vec<_>, Vec<_>) =
-            members.partition(|(member, address)| card::signer(member, address).is_some());
-        // Later voters join before they are proposed, so only a founder lists an invited replica.
-        let is_new = committee.epoch().0 == 0 || committee.members.contains(own);
-        unsigned.first().filter(|_| is_new && !signed.is_empty()).map(|(member, _)| member.link_key)
+    /// Returns a voter who has not signed for its replica. Anybody can write a friend's key as the
+    /// link key of a replica whose vote they keep, and can invent a group with any epoch.
+    fn unsigned_voter(&self) -> Option<PublicKey> {
+        let mut members = self.file.committee.members.iter().zip(&self.file.addresses);
+        let (unsigned, _) = members.find(|(member, address)| card::signer(member, address).is_none())?;
+        Some(unsigned.link_key)
     }
 
     /// Fails unless the group is as the owner of the card `own` expects, who cannot trust the
@@ -75,7 +71,7 @@ impl Invitation {
         if let Some(stranger) = voters.iter().find(|voter| **voter != me && !friends.contains(voter)) {
             return Err(PeerError::UnknownVoter(*stranger));
         }
-        if let Some(unsigned) = self.unsigned_voter(&own.0.member()) {
+        if let Some(unsigned) = self.unsigned_voter() {
             return Err(PeerError::UnknownVoter(unsigned));
         }
         if let Some(twice) = repeated(&voters) {

@@ -44,6 +44,7 @@ mod people;
 mod reading;
 mod recovery;
 mod sending;
+mod stalls;
 mod supervisor;
 mod transports;
 
@@ -51,6 +52,6 @@ pub use card::Card;
 pub use error::PeerError;
 pub use events::{Event, Events};
 pub use group::Proposal;
-pub use handle::Peer;
+pub use handle::{Peer, Queued};
 pub use invitation::{GroupKind, Invitation};
 pub use transports::transport;

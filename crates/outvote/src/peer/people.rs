@@ -61,7 +61,8 @@ impl People {
     pub(super) fn on_proposals(&self, changes: &[ChangeStatus]) {
         let mut changes: Vec<_> = changes.iter().collect();
         changes.sort_by_key(|change| change.approved_by.len());
-        let proposed = changes.iter().flat_map(|change| &change.come).map(link_key_and_owner).collect();
+        let replicas = changes.iter().flat_map(|change| &change.come);
+        let proposed = replicas.map(|new| (new.link_key, signer(new).unwrap_or(new.link_key))).collect();
         self.0.send_modify(|owners| owners.proposed = proposed);
     }
 
@@ -88,28 +89,8 @@ impl People {
     }
 }
 
-/// Returns the link key and the owner of a proposed replica.
-pub(super) fn link_key_and_owner(proposed: &LearnerStatus) -> (PublicKey, PublicKey) {
+/// Returns the person who has signed for a proposed replica, if somebody has.
+pub(super) fn signer(proposed: &LearnerStatus) -> Option<PublicKey> {
     let member = Member { consensus_key: proposed.consensus_key, link_key: proposed.link_key };
-    (member.link_key, card::owner(&member, &proposed.address))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Owners;
-    use outvote_types::PublicKey;
-
-    #[test]
-    fn a_stream_counts_for_the_replica_that_this_peer_dials() {
-        let [ada, old, new] = [1, 2, 3].map(|byte| PublicKey([byte; 32]));
-        let mut owners = Owners::default();
-        assert_eq!(owners.link_key(ada), ada);
-        owners.proposed.insert(new, ada);
-        assert_eq!(owners.link_key(ada), new, "a new friend");
-        owners.members.insert(old, ada);
-        owners.link_keys.insert(ada, old);
-        assert_eq!(owners.link_key(ada), new, "a former voter");
-        owners.voting.insert(old);
-        assert_eq!(owners.link_key(ada), old, "a voter");
-    }
+    card::signer(&member, &proposed.address)
 }

@@ -35,7 +35,7 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
     /// Waiting for a change needs a quorum, but so does making one.
     async fn follow(&self, from: Cursor, state: watch::Receiver<State>) -> Result<Infallible, PeerError> {
         let running = until_running(state).await?;
-        let mut cursor = resolve(from, &running)?;
+        let (mut cursor, is_outdated) = resolve(from, M::QUERY_VERSION, &running)?;
         let client = running.client.typed::<M>();
         let mut watch: Option<TypedWatch<M>> = None;
         loop {
@@ -48,9 +48,8 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
                 Ok(None) => return Err(PeerError::Query("the response has no changes".into())),
                 Err(CallError::Watch(WatchError::ReplicasFull)) => continue,
                 Err(CallError::Client(ClientError::Deadline)) => {
-                    if watch.take().is_none() {
-                        self.obstacle.send_replace(Some(Health::NoResponse));
-                    }
+                    self.obstacle.send_replace(Some(Health::NoResponse));
+                    watch = None;
                     continue;
                 }
                 Err(error) => {
@@ -61,8 +60,16 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
                     continue;
                 }
             };
-            self.obstacle.send_if_modified(|obstacle| obstacle.take().is_some());
-            if let Some(next) = page.cursor_after(cursor) {
+            // The app keeps its rows until the voters can give it new ones.
+            if is_outdated {
+                return Err(PeerError::OutdatedCursor);
+            }
+            let next = page.cursor_after(cursor);
+            // A stale page without changes does not prove that there are none.
+            if next.is_some() || watch.is_some() {
+                self.obstacle.send_if_modified(|obstacle| obstacle.take().is_some());
+            }
+            if let Some(next) = next {
                 cursor = next;
                 watch = watch.map(|_| client.watch((self.query)(cursor)));
                 self.events
@@ -86,17 +93,20 @@ fn ensure_other_version<M: StateMachine>(error: CallError<M>) -> Result<(), Peer
     }
 }
 
-/// Returns the position in this group's changes at which to start.
+/// Returns the position in this group's changes at which to start, and whether the rows that the
+/// app has read up to `from` may differ from the group's.
 ///
-/// A feed's cursor counts blocks, and a predecessor may have had changes that its successor lacks.
-/// Both start again from the beginning, which is harmless because each row replaces its earlier
-/// copy.
-fn resolve(from: Cursor, running: &Running) -> Result<Cursor, PeerError> {
+/// A predecessor may have had changes that its successor lacks, a rebuild changes results and comes
+/// with a new `QUERY_VERSION`, and a feed's cursor counts blocks instead of changes.
+fn resolve(from: Cursor, version: u16, running: &Running) -> Result<(Cursor, bool), PeerError> {
     let changes_of = |cluster: Digest| Digest::of_parts(&[b"outvote-changes/1", &cluster.0]);
     let cluster = running.node.committee().committee.cluster_id();
+    let at = |revision| Cursor::before(changes_of(cluster), revision).with_query_version(version);
+    if from == Cursor::START || from == at(from.block()) {
+        return Ok((at(from.block()), false));
+    }
     let predecessors = running.node.handovers().iter().map(|handover| handover.record.committee.cluster_id());
     let mut related = predecessors.chain([cluster]).flat_map(|cluster| [cluster, changes_of(cluster)]);
-    let start = Cursor::before(changes_of(cluster), Cursor::START.block());
-    let restarted = related.any(|related| from.in_cluster(related).is_some()).then_some(start);
-    from.in_cluster(changes_of(cluster)).or(restarted).ok_or(PeerError::OtherGroup)
+    let is_related = related.any(|related| from.in_cluster(related).is_some());
+    is_related.then(|| (at(Cursor::START.block()), true)).ok_or(PeerError::OtherGroup)
 }

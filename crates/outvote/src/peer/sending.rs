@@ -2,8 +2,9 @@
 //! runtime, because an outbox flushes its file on the caller's thread.
 
 use super::PeerError;
-use super::supervisor::{State, until_running};
-use outvote_client::{Outbox, OutboxError, OutboxEvent, Outcome, SessionKey, StoredRequest};
+use super::stalls::Deliveries;
+use super::supervisor::{Running, State, until_running};
+use outvote_client::{Client, Outbox, OutboxError, OutboxEvent, Outcome, SessionKey, StoredRequest};
 use outvote_directory::ReplicaFile;
 use outvote_node::{NodeDir, NodeError};
 use outvote_types::Answer;
@@ -14,10 +15,11 @@ use tokio::sync::{mpsc, oneshot, watch};
 /// The pause after a failed delivery.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// An encoded command. If `outcome` is dropped, the command is stored, and waits for the next
-/// start.
+/// An encoded command. If `outcome` is dropped after the command was `stored`, the command waits
+/// for the next start.
 pub(super) struct Job {
     pub(super) command: Vec<u8>,
+    pub(super) stored: oneshot::Sender<Result<(), OutboxError>>,
     pub(super) outcome: oneshot::Sender<Result<Outcome, OutboxError>>,
 }
 
@@ -36,14 +38,22 @@ impl Sender {
         dir: &NodeDir,
         key: SessionKey,
         jobs: mpsc::Receiver<Job>,
-        state: watch::Receiver<State>,
+        state: watch::Sender<State>,
     ) -> Result<Self, PeerError> {
-        let outbox = Arc::new(outbox(dir, key).on_event(log_rejection));
+        let deliveries = Deliveries::default();
+        let progress = deliveries.clone();
+        let outbox = Arc::new(outbox(dir, key).on_event(move |event| {
+            if let OutboxEvent::Delivered { outcome, .. } = event {
+                progress.on_progress();
+                outcome.into_iter().for_each(log_rejection);
+            }
+        }));
         let (stop, stopping) = oneshot::channel();
         let (done, stopped) = oneshot::channel();
         let thread = tokio::runtime::Builder::new_current_thread().enable_all().build().and_then(|runtime| {
             std::thread::Builder::new().name("outbox".into()).spawn(move || {
-                runtime.block_on(serve(outbox, jobs, state, stopping));
+                runtime.spawn(deliveries.clone().report(state.clone()));
+                runtime.block_on(serve(outbox, jobs, state.subscribe(), deliveries, stopping));
                 drop(runtime);
                 let _ = done.send(());
             })
@@ -63,9 +73,10 @@ async fn serve(
     outbox: Arc<Outbox>,
     mut jobs: mpsc::Receiver<Job>,
     state: watch::Receiver<State>,
+    deliveries: Deliveries,
     mut stopping: oneshot::Receiver<()>,
 ) {
-    tokio::spawn(flush(Arc::clone(&outbox), state.clone()));
+    tokio::spawn(flush(Arc::clone(&outbox), state.clone(), deliveries.clone()));
     loop {
         let is_open = !jobs.is_closed();
         let job = tokio::select! {
@@ -75,51 +86,46 @@ async fn serve(
                 continue;
             }
         };
-        let Some(Job { command, outcome }) = job else { return };
+        let Some(Job { command, stored, outcome }) = job else { return };
         let outbox = Arc::clone(&outbox);
         let state = state.clone();
-        let (storing, stored) = oneshot::channel::<()>();
+        let deliveries = deliveries.clone();
+        let (storing, attempted) = oneshot::channel::<()>();
         tokio::spawn(async move {
-            let request = outbox.store(command);
-            drop(storing);
-            let result = match request {
-                Ok(request) => deliver(&request, state).await,
-                Err(error) => Some(Err(error)),
+            let request = match outbox.store(command) {
+                Ok(request) => request,
+                Err(error) => return drop(stored.send(Err(error))),
             };
-            if let Some(result) = result {
-                drop(outcome.send(result));
+            drop(stored.send(Ok(())));
+            drop(storing);
+            if let Ok(Running { client, .. }) = until_running(state).await {
+                drop(outcome.send(deliveries.count(deliver(&request, &client)).await));
             }
         });
         // This keeps the commands in order.
-        let _ = stored.await;
+        let _ = attempted.await;
     }
 }
 
-/// Returns `None` if the peer has stopped.
-async fn deliver(
-    request: &StoredRequest<'_>,
-    state: watch::Receiver<State>,
-) -> Option<Result<Outcome, OutboxError>> {
+async fn deliver(request: &StoredRequest<'_>, client: &Client) -> Result<Outcome, OutboxError> {
     loop {
-        let client = until_running(state.clone()).await.ok()?.client;
-        match request.deliver(&client).await {
-            Ok(finished) => return Some(Ok(finished.outcome)),
-            Err(error) if request.is_waiting().is_ok_and(|is_waiting| !is_waiting) => {
-                return Some(Err(error));
-            }
+        match request.deliver(client).await {
+            Ok(finished) => return Ok(finished.outcome),
+            Err(error) if request.is_waiting().is_ok_and(|is_waiting| !is_waiting) => return Err(error),
             Err(error) => pause_after(&error).await,
         }
     }
 }
 
 /// Delivers the commands that an earlier run has left.
-async fn flush(outbox: Arc<Outbox>, state: watch::Receiver<State>) {
-    while let Ok(running) = until_running(state.clone()).await {
-        match outbox.flush(&running.client).await {
-            Ok(()) => return,
-            Err(error) => pause_after(&error).await,
+async fn flush(outbox: Arc<Outbox>, state: watch::Receiver<State>, deliveries: Deliveries) {
+    let Ok(Running { client, .. }) = until_running(state).await else { return };
+    let delivery = async {
+        while let Err(error) = outbox.flush(&client).await {
+            pause_after(&error).await;
         }
-    }
+    };
+    deliveries.count(delivery).await;
 }
 
 async fn pause_after(error: &OutboxError) {
@@ -130,8 +136,7 @@ async fn pause_after(error: &OutboxError) {
     tokio::time::sleep(RETRY_PAUSE).await;
 }
 
-fn log_rejection(event: OutboxEvent<'_>) {
-    let OutboxEvent::Delivered { outcome: Some(outcome), .. } = event else { return };
+fn log_rejection(outcome: &Outcome) {
     if let Answer::Refused { code, .. } = answer_of(outcome) {
         tracing::warn!(code, "the group has rejected a command that an earlier run had stored");
     }

@@ -38,6 +38,8 @@ pub(super) struct Running {
 pub(super) struct State {
     pub(super) running: Option<Running>,
     pub(super) health: Option<Health>,
+    /// True while a stored command is overdue, whatever the voters report.
+    pub(super) is_sending_stalled: bool,
     /// One proof against each person who has lied.
     pub(super) liars: BTreeMap<PublicKey, Evidence>,
     /// The proposals that this peer has yet to approve.
@@ -73,7 +75,7 @@ pub(super) struct Supervisor {
 impl Supervisor {
     /// Runs until the replica fails, or until the handles ask for a stop or are all dropped.
     pub(super) async fn run(self, application: Box<dyn Application>, jobs: mpsc::Receiver<Job>) {
-        let sender = Sender::start(&self.dir, Arc::clone(&self.key), jobs, self.state.subscribe());
+        let sender = Sender::start(&self.dir, Arc::clone(&self.key), jobs, self.state.clone());
         let result = match sender {
             Ok(sender) => {
                 let result = self.serve(application).await;

@@ -1,6 +1,9 @@
 //! A peer that is its group's only voter.
 
-use super::app::{Chat, Command, FIRST, key_pair};
+use super::app::{Chat, Command, FIRST, Friends, key_pair};
+use super::reading::next;
+use outvote::Snapshot;
+use outvote::peer::{Event, GroupKind, PeerError};
 use outvote::prelude::*;
 use outvote::replica::start_single;
 use std::fs;
@@ -27,18 +30,41 @@ async fn a_peer_continues_in_the_directory_of_a_single_server() {
     assert!(lost.to_string().contains("has lost this replica's voting state"), "{lost}");
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_queued_command_is_on_disk_and_is_executed_once_after_a_restart() {
+    let friends = Friends::new(GroupKind::CrashTolerant);
+    let outbox = friends.directory(0).join("data/outbox");
+    let peer = friends.open(0, FIRST).await;
+    let queued = peer.queue(Command::Say("safe".into())).await.unwrap();
+    // A kill would leave these bytes, whereas a stop stores every command first.
+    let left = fs::read(&outbox).unwrap();
+    let too_long = peer.queue(Command::Say("x".repeat(100_000))).await;
+    assert!(too_long.is_err(), "{too_long:?}");
+    peer.stop().await;
+    assert!(matches!(queued.output().await, Err(CallError::Postponed)));
+    fs::write(&outbox, left).unwrap();
+
+    let peer = Peer::open_alone(friends.directory(0), FIRST, key_pair(0)).await.unwrap();
+    let queued = peer.queue(Command::Say("next".into())).await.unwrap();
+    assert_eq!(queued.output().await.unwrap(), 1);
+    assert_eq!(texts(&peer).await, ["safe", "next"]);
+    peer.stop().await;
+}
+
 /// Keeps a total, which the program with `is_wrong` computes wrongly.
-struct Sum {
+struct Sum<const QUERY_VERSION: u16> {
     is_wrong: bool,
 }
 
-const TOTAL: Table<(), u64> = Table::new("total");
+const TOTAL: Table<(), u64> = Table::new("total").tracked();
 
-impl StateMachine for Sum {
+impl<const QUERY_VERSION: u16> StateMachine for Sum<QUERY_VERSION> {
+    const QUERY_VERSION: u16 = QUERY_VERSION;
+
     type Command = u64;
     type Output = ();
-    type Query = ();
-    type Response = Option<u64>;
+    type Query = Cursor;
+    type Response = Changes<(), u64>;
     type Error = ();
 
     fn apply(&self, _: &Context, number: u64, state: &mut StateWriter<'_>) -> Result<(), ()> {
@@ -47,8 +73,8 @@ impl StateMachine for Sum {
         Ok(())
     }
 
-    fn query(&self, (): (), state: &StateReader<'_>) -> Result<Option<u64>, ()> {
-        Ok(TOTAL.get(state, &()))
+    fn query(&self, from: Cursor, state: &StateReader<'_>) -> Result<Self::Response, ()> {
+        Ok(TOTAL.changes(state, from))
     }
 
     fn logic(&self) -> Logic {
@@ -61,17 +87,42 @@ impl StateMachine for Sum {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rebuild_executes_the_commands_again_with_the_corrected_program() {
+async fn a_rebuild_corrects_the_rows_and_like_a_successor_ends_the_earlier_cursors() {
     let root = tempfile::tempdir().unwrap();
-    let rebuild = || Peer::rebuild(root.path(), || Sum { is_wrong: false });
-    let peer = Peer::open_alone(root.path(), Sum { is_wrong: true }, key_pair(0)).await.unwrap();
+    let rebuild = || Peer::rebuild(root.path(), || Sum::<2> { is_wrong: false });
+    let peer = Peer::open_alone(root.path(), Sum::<1> { is_wrong: true }, key_pair(0)).await.unwrap();
     peer.send(10).await.unwrap();
-    assert_eq!(peer.query(()).await.unwrap(), Some(11));
+    let Some(Event::Data { rows, cursor }) = next(&mut peer.events(Cursor::START)).await else {
+        panic!("no data")
+    };
+    assert_eq!(rows, [((), Some(11))]);
     assert!(rebuild().await.is_err(), "the peer is running");
     peer.stop().await;
+    let unannounced = Peer::rebuild(root.path(), || Sum::<1> { is_wrong: false }).await.unwrap_err();
+    assert!(unannounced.to_string().contains("`QUERY_VERSION` above 1"), "{unannounced}");
     rebuild().await.unwrap();
-    let peer = Peer::open_alone(root.path(), Sum { is_wrong: false }, key_pair(0)).await.unwrap();
+    // A voter may not know whether an interrupted rebuild has finished.
+    rebuild().await.unwrap();
+
+    let peer = Peer::open_alone(root.path(), Sum::<2> { is_wrong: false }, key_pair(0)).await.unwrap();
+    let ended = next(&mut peer.events(cursor)).await;
+    assert!(matches!(ended, Some(Event::Failed(PeerError::OutdatedCursor))), "{ended:?}");
     peer.send(5).await.unwrap();
-    assert_eq!(peer.query(()).await.unwrap(), Some(15));
+    let Some(Event::Data { rows, cursor }) = next(&mut peer.events(Cursor::START)).await else {
+        panic!("no data")
+    };
+    assert_eq!(rows, [((), Some(15))]);
+    peer.stop().await;
+
+    let machine = || Sum::<2> { is_wrong: false };
+    let elsewhere = tempfile::tempdir().unwrap();
+    let successor = elsewhere.path().join("successor");
+    let file = elsewhere.path().join("snapshot");
+    let snapshot = Snapshot::save([root.path()], || machine().into_application(), &file).unwrap();
+    snapshot.restore_single(&successor).unwrap();
+    start_single(&successor, machine().into_application()).await.unwrap().stop().await;
+    let peer = Peer::open_alone(&successor, machine(), key_pair(0)).await.unwrap();
+    let ended = next(&mut peer.events(cursor)).await;
+    assert!(matches!(ended, Some(Event::Failed(PeerError::OutdatedCursor))), "{ended:?}");
     peer.stop().await;
 }

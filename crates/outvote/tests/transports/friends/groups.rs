@@ -2,10 +2,11 @@
 
 use super::app::{Command, FIRST, Friends, key, key_pair};
 use crate::peers::{PATIENCE, until};
-use outvote::Health;
+use outvote::committee::{Member, MemberEntry, Parameters};
 use outvote::peer::{Card, GroupKind, Invitation, PeerError};
 use outvote::prelude::*;
-use outvote::transport::MemoryTransport;
+use outvote::transport::{MemoryTransport, key_address};
+use outvote::{CommitteeFile, Health, Mode};
 use outvote_testkit::until_async;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -42,8 +43,20 @@ async fn a_peer_joins_only_a_group_with_the_expected_kind_and_one_vote_for_each_
     // A card names a friend who has not signed it, as its link key.
     let text = cards[5].to_string();
     let unsigned: Card = text.replace(text.split('@').nth(1).unwrap(), &key(3).to_hex()).parse().unwrap();
-    let mixed = [second.card(), cards[1].clone(), cards[2].clone(), unsigned];
+    let mixed = [second.card(), cards[1].clone(), cards[2].clone(), unsigned.clone()];
     assert!(matches!(second.found(&mixed).await, Err(PeerError::UnknownVoter(who)) if who == key(3)));
+    let proposed = friends.peer(0).propose(&[], &[unsigned]);
+    assert!(matches!(proposed, Err(PeerError::UnknownVoter(who)) if who == key(3)));
+    // The founder keeps every vote, under its friends' keys, and invites a friend without a vote.
+    let members = (0..4).map(|friend| MemberEntry {
+        member: Member { consensus_key: key(100 + friend), link_key: key(friend) },
+        address: key_address(&key(friend)),
+    });
+    let stolen =
+        CommitteeFile::create_in(Mode::Byzantine, members.collect(), [7; 32], false, Parameters::default());
+    let stolen: Invitation = stolen.unwrap().to_toml().parse().unwrap();
+    let joined = friends.peer(4).join(&stolen, (0..4).map(key)).await;
+    assert!(matches!(joined, Err(PeerError::UnknownVoter(who)) if who == key(0)), "{joined:?}");
     second.stop().await;
     assert!(matches!(open("second", 1).await, Err(PeerError::OtherKey(owner)) if owner == key(0)));
     assert!(matches!(open("0", 0).await, Err(PeerError::Replica(_))), "the directory is in use");
@@ -96,5 +109,35 @@ async fn voters_and_a_friend_without_a_vote_get_the_proof_against_a_liar() {
     friends.peer(2).lie(Some(Lie::CorruptAnswers)).await.unwrap();
     friends.say(4, "despite false responses").await;
     friends.until_all_show(&["first", "despite the liar", "despite false responses"]).await;
+    friends.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn a_stream_says_that_a_command_waits_although_the_voters_report_no_obstacle() {
+    let mut friends = Friends::found(GroupKind::Demo).await;
+    friends.start(4, FIRST).await;
+    friends.join(4).await;
+    friends.until_all_show(&["first"]).await;
+    friends.stop(3).await;
+    // This voter answers clients, but hears of nothing to vote on.
+    let liar = friends.peer(2).replica().unwrap();
+    let members = &liar.committee().committee.members;
+    liar.demo().cut_off(members.iter().map(|member| member.consensus_key).collect());
+
+    let mut queued = Vec::new();
+    for friend in [0, 4] {
+        queued.push(friends.peer(friend).queue(Command::Say("waits".into())).await.unwrap());
+    }
+    for friend in [0, 4] {
+        friends.until_health(friend, |health| *health == Health::NoResponse).await;
+    }
+    liar.demo().cut_off(Vec::new());
+    for command in queued {
+        tokio::time::timeout(PATIENCE, command.output()).await.unwrap().unwrap();
+    }
+    for friend in [0, 4] {
+        friends.until_health(friend, |health| *health == Health::Writable).await;
+    }
     friends.stop_all().await;
 }

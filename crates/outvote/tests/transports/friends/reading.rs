@@ -2,12 +2,12 @@
 
 use super::app::{Chat, Command, FIRST, Friends, STRANGER, key, key_pair};
 use crate::peers::PATIENCE;
-use outvote::Health;
 use outvote::peer::{Event, Events, GroupKind, PeerError};
 use outvote::prelude::*;
+use outvote::{Answer, Health};
 
 /// Returns the next event that is not about a working group.
-async fn next(events: &mut Events<u64, String>) -> Option<Event<u64, String>> {
+pub(super) async fn next<K, V>(events: &mut Events<K, V>) -> Option<Event<K, V>> {
     loop {
         match tokio::time::timeout(PATIENCE, events.next()).await.unwrap() {
             Some(Event::Health(health)) if !matches!(health, Health::NeedsUpdate { .. }) => {}
@@ -73,4 +73,62 @@ async fn a_stream_says_that_the_rules_refuse_its_caller_or_that_its_program_has_
     );
     outdated.stop().await;
     friends.stop_all().await;
+}
+
+/// Writes one row, in a program from before or after its table became tracked.
+struct Numbers;
+
+const UNTRACKED: Table<u8, u8> = Table::new("numbers");
+const TRACKED: Table<u8, u8> = UNTRACKED.tracked();
+
+impl StateMachine for Numbers {
+    type Command = (bool, u8);
+    type Output = ();
+    type Query = Cursor;
+    type Response = Changes<u8, u8>;
+    type Error = ();
+
+    fn apply(&self, _: &Context, command: (bool, u8), state: &mut StateWriter<'_>) -> Result<(), ()> {
+        let (is_tracked, row) = command;
+        let table = if is_tracked { TRACKED } else { UNTRACKED };
+        table.insert(state, &row, &row);
+        Ok(())
+    }
+
+    fn query(&self, from: Cursor, state: &StateReader<'_>) -> Result<Self::Response, ()> {
+        Ok(TRACKED.changes(state, from))
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(TRACKED);
+    }
+}
+
+#[test]
+fn a_table_that_became_tracked_later_gives_all_of_its_rows_or_none() {
+    let query = outvote::codec::Codec::to_bytes(&Cursor::START).unwrap();
+    for count in 0..8 {
+        let orders: [Vec<u8>; 3] = [(0..count).collect(), (0..count).rev().collect(), vec![0; count.into()]];
+        for order in orders {
+            let mut sandbox = TypedSandbox::new(Numbers);
+            (0..count).for_each(|row| sandbox.execute(key(0), (false, row)).unwrap());
+            let all = |sandbox: &TypedSandbox<Numbers>| {
+                let mut rows = sandbox.query(Cursor::START).unwrap().rows;
+                rows.sort_unstable();
+                rows.into_iter().eq((0..count).map(|row| (row, Some(row))))
+            };
+            for row in order {
+                match sandbox.untyped().query(&query) {
+                    Answer::Refused { code, .. } => assert_eq!(code, "untracked-table"),
+                    _ => assert!(all(&sandbox)),
+                }
+                sandbox.execute(key(0), (true, row)).unwrap();
+            }
+            assert!(all(&sandbox));
+        }
+    }
 }
