@@ -1,4 +1,4 @@
-//! Parses the fault catalogue, `testing/faults.md`, and finds the tests that cover each fault.
+//! Parses the fault catalogue, `testing/faults.txt`, and finds the tests that cover each fault.
 //!
 //! A catalogue row has the form `| F-N01 | fault | expected | measure | state |`. A test names the
 //! rows that it covers in a separate comment line directly above it, such as `// Faults: F-N01,
@@ -213,7 +213,7 @@ pub fn fault_coverage(catalogue: &Faults, covering_tests: &CoveringTests) -> Vec
     let mut problems = covering_tests.problems.clone();
     for (number, places) in &covering_tests.by_row {
         if !catalogue.rows.iter().any(|row| row.number == *number) {
-            let describe = |place| format!("{place} names {number}, which testing/faults.md does not have");
+            let describe = |place| format!("{place} names {number}, which testing/faults.txt does not have");
             problems.extend(places.iter().map(describe));
         }
     }

@@ -1,4 +1,4 @@
-//! Parses the scenarios of `testing/scenarios.md`, and finds the tests that cover them.
+//! Parses the scenarios of `testing/scenarios.txt`, and finds the tests that cover them.
 
 use crate::rust_source::{line_at, offsets, split};
 use std::collections::BTreeMap;
@@ -92,7 +92,7 @@ fn numbers_at(rest: &str) -> Vec<u32> {
 pub fn scenario_coverage(listed: &Scenarios, tests: &BTreeMap<u32, String>) -> Vec<String> {
     let undefined = tests.iter().filter(|(number, _)| !listed.known.contains_key(number));
     let mut problems: Vec<String> = undefined
-        .map(|(number, place)| format!("{place} tests scenario {number}, which scenarios.md does not have"))
+        .map(|(number, place)| format!("{place} tests scenario {number}, which scenarios.txt does not have"))
         .collect();
     let early = listed.later.keys().filter_map(|number| Some((number, tests.get(number)?)));
     problems.extend(

@@ -111,7 +111,7 @@ pub(crate) const ALL: &[Step] = &[
     early("layers", "dependencies between crates and directories follow xtask/src/layers.rs", layers::run),
     early("purity", "the deterministic crates use no clock, randomness or hash order", purity::run),
     early("rules", "each rule is cited by the code, and each rule and scenario by a test", rules::run),
-    early("faults", "each fault in testing/faults.md has a test, or a reason why not", faults::run),
+    early("faults", "each fault in testing/faults.txt has a test, or a reason why not", faults::run),
     early("tidy", "links, machine paths, leftover notes, dates, and the tiers of ignored tests", tidy::run),
     early("versions", "the version is higher than that of every release", versions::run),
     ci(README, "the README's test command passes", readme::run, &[]),

@@ -3,7 +3,7 @@
 //!
 //! Every group has its own random number generator, so adding a group does not change what the
 //! others do in a seed. The codes in the groups' comments refer to rows of the fault catalogue,
-//! `testing/faults.md`.
+//! `testing/faults.txt`.
 
 use crate::fault::{Fault, Step, Trap};
 use crate::network::ZONES_US;

@@ -1,12 +1,12 @@
-//! Checks that each row of `testing/faults.md` is covered by a test that names it, unless the row's
-//! state explains why not.
+//! Checks that each row of `testing/faults.txt` is covered by a test that names it, unless the
+//! row's state explains why not.
 
 use super::rules::{borrowed, grouped};
 use crate::fault_catalogue::{CoveringTests, State, covering_tests_in, fault_coverage, read_faults};
 use crate::report::Report;
 use crate::tree::Tree;
 
-const CATALOGUE: &str = "testing/faults.md";
+const CATALOGUE: &str = "testing/faults.txt";
 /// Finding fewer rows than this means that the parser no longer understands the catalogue.
 const MIN_ROWS: usize = 230;
 /// The directories that are searched for tests.

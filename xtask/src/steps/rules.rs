@@ -16,7 +16,7 @@ const IGNORED_CITATIONS: &[&str] = &["testing/sim/", "testing/adversary/"];
 /// longer understands the document.
 const RULE_DOCUMENTS: [(&str, usize); 2] = [(PROTOCOL_RULES, 90), (CHAT_RULES, 20)];
 /// The list of the protocol's scenarios.
-const SCENARIOS: &str = "testing/scenarios.md";
+const SCENARIOS: &str = "testing/scenarios.txt";
 /// The minimum number of scenarios, for the same reason as for the rules.
 const MIN_SCENARIOS: usize = 50;
 

@@ -100,7 +100,7 @@ fn a_row_without_its_test_and_a_wrong_state_are_reported() {
     assert_eq!(
         problems,
         [
-            "t.rs:1 names F-X99, which testing/faults.md does not have",
+            "t.rs:1 names F-X99, which testing/faults.txt does not have",
             "no test names, in a comment `// Faults: ...`, F-N01",
             "no test names, in a comment `// Faults: ...`, F-N02",
             "t.rs:1 tests F-P01; clear the state of its row, or write `in part: ...` there",
@@ -114,7 +114,7 @@ fn a_row_without_its_test_and_a_wrong_state_are_reported() {
 
 #[test]
 fn the_real_document_can_be_parsed() {
-    let text = xtask::Tree::own().read("testing/faults.md").expect("testing/faults.md");
+    let text = xtask::Tree::own().read("testing/faults.txt").expect("testing/faults.txt");
     let catalogue = read_faults(&text);
     assert_eq!(catalogue.problems, Vec::<String>::new());
     assert!(catalogue.rows.len() >= 230, "{} rows", catalogue.rows.len());

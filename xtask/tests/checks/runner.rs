@@ -29,7 +29,7 @@ fn tree_with_rules(directories: &[&str]) -> tempfile::TempDir {
     let citing: String = (1..=20).map(|number| format!("// G{number}\n")).collect();
     let scenarios: String = (1..=50).map(|number| format!("| {number} | A scenario. |\n")).collect();
     let citing = (1..=50).fold(citing, |text, number| format!("{text}// Scenario {number}.\n"));
-    fs::write(root.join("testing/scenarios.md"), format!("## Scenarios\n\n{scenarios}")).expect("scenarios");
+    fs::write(root.join("testing/scenarios.txt"), format!("## Scenarios\n\n{scenarios}")).expect("scenarios");
     fs::write(root.join("docs/reference/protocol-rules.md"), protocol).expect("the protocol's book");
     fs::write(root.join("docs/reference/chat.md"), chat).expect("the chat's book");
     for part in ["apps/chat/src", "apps/chat/tests"] {

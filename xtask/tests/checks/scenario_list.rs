@@ -36,7 +36,7 @@ fn untested_and_unknown_scenarios_are_reported() {
     assert_eq!(
         scenario_coverage(&listed, &tests),
         [
-            "t.rs:2 tests scenario 12, which scenarios.md does not have",
+            "t.rs:2 tests scenario 12, which scenarios.txt does not have",
             "no comment in a test names scenario 2"
         ]
     );
