@@ -42,6 +42,8 @@ fn every_thread_and_task_of_a_replica_is_started_by_the_supervisor() {
             "recovery/adoption.rs",
             // This task answers one query of one connection, so a panic loses only that response.
             "serving/clients/connection.rs",
+            // This thread ends with the start, and passes its error or panic to the caller.
+            "start/start_thread.rs",
         ]
     );
 }

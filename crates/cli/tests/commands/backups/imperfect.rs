@@ -115,6 +115,8 @@ fn a_backup_repairs_its_files_notices_a_missing_disk_and_survives_a_trial_run() 
     json(&stage, SAVE);
     a_dry_run_changes_nothing(&stage);
     set_daily(&stage, HOME, "backup");
+    // The successor inherits that setting from the backup.
+    json(&stage, SAVE);
     an_unmounted_disk_is_noticed(&stage);
     replica.stop();
     fails(&stage, &format!("restore --successor --home {HOME}"), 2, "its only replica is this one");
