@@ -103,10 +103,7 @@ for (const [size, viewport, ways] of [
 
     const jumps = {
       'a search result': (last: string) => openFirstHit(page, last),
-      'a notification': async (last: string) => {
-        await expect.poll(() => notifications.at(-1)?.body).toContain(last);
-        await pressNotification(page);
-      },
+      'a notification': () => pressNotification(page),
     };
     for (const [at, [name, jump]] of Object.entries(jumps).entries()) {
       await test.step(`${name} at the end leaves the earlier messages unread`, async () => {
@@ -115,6 +112,8 @@ for (const [size, viewport, ways] of [
         await hideTab(page);
         await receive(90 + at);
         await expect.poll(() => unread(page)).toBe(COUNT);
+        // A visible tab shows no notification, so the last one must appear first.
+        await expect.poll(() => notifications.at(-1)?.body).toContain(last);
         await hideTab(page, false);
         await jump(last);
         await expect(lines(page, last)).toBeInViewport();
