@@ -165,7 +165,8 @@ fn upgrade_with_seed(released: &Path, seed: u64) {
             cluster.assert_status_names(&order[count..]);
             match count {
                 1 => ada.wait_for(0, MESSAGES_PER_PHASE),
-                2 => [&ada, &bob].into_iter().for_each(|writer| writer.wait_for(STORED, 1)),
+                // Bob's client writes only under the newest chat rules, which need all replicas.
+                2 | 3 => [&ada, &bob].into_iter().for_each(|writer| writer.wait_for(STORED, 1)),
                 _ => bob.wait_for(0, MESSAGES_PER_PHASE),
             }
             assert_eq!(cluster.probe(id, "/livez"), 200);
