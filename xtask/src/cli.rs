@@ -63,7 +63,7 @@ cargo xtask nat [TEST]         run replicas behind simulated home routers; needs
 cargo xtask acme               test certificate orders against Pebble, which is built with Go
 cargo xtask files              test files of 100 MiB and whole chat logs, and time push notifications
 cargo xtask upgrade            build the last release, and upgrade clusters of it under load and with crashes
-cargo xtask workspace-hack     update crates/workspace-hack after a change of dependencies
+cargo xtask workspace-hack     update crates/support/workspace-hack after a change of dependencies
 cargo xtask fuzz               run every fuzz target: [--executions N | --minutes M] [--only TARGET]";
 
 /// Runs the command that `arguments` name.

@@ -221,7 +221,7 @@ pub struct Directory {
 /// The crates whose directories are checked.
 pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
     LayeredCrate {
-        sources: "crates/protocol/src/",
+        sources: "crates/engine/protocol/src/",
         directories: &[
             // Safety-critical code must not depend on code that affects only liveness.
             Directory { name: "agreement", allowed_internal: &[] },
@@ -232,7 +232,7 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
         ],
     },
     LayeredCrate {
-        sources: "crates/ledger/src/",
+        sources: "crates/engine/ledger/src/",
         directories: &[
             Directory { name: "state", allowed_internal: &[] },
             Directory { name: "archive", allowed_internal: &["state"] },
@@ -295,7 +295,7 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
         ],
     },
     LayeredCrate {
-        sources: "crates/node/src/",
+        sources: "crates/server/node/src/",
         directories: &[
             // The state of the replica process itself.
             Directory { name: "process", allowed_internal: &[] },

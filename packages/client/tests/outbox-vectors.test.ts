@@ -12,7 +12,7 @@ type Case = { name: string; next: number; steps: Step[] };
 const bound = ([session]: [string]) => ({ includes: ([other]: [string]) => other === session });
 Object.assign(globalThis, { IDBKeyRange: { bound } });
 
-const { cases } = JSON.parse(readFileSync('../../crates/client/vectors/outbox.json', 'utf8')) as { cases: Case[] };
+const { cases } = JSON.parse(readFileSync('../../crates/client/client/vectors/outbox.json', 'utf8')) as { cases: Case[] };
 
 for (const { name, next, steps } of cases) {
   test(`the outbox: ${name}`, async () => {

@@ -11,7 +11,7 @@ import { isValid, isValidZip215 } from '../src/verify/ed25519.ts';
 
 type Vector = { about: string; key: string; message: string; signature: string; valid: boolean };
 
-const vectors: Vector[] = JSON.parse(readFileSync('../../crates/crypto/tests/vectors/zip215.json', 'utf8'));
+const vectors: Vector[] = JSON.parse(readFileSync('../../crates/engine/crypto/tests/vectors/zip215.json', 'utf8'));
 
 const parts = ({ key, message, signature }: Vector) =>
   [key, message, signature].map((hex) => fromHex(hex) as Uint8Array) as [Uint8Array, Uint8Array, Uint8Array];

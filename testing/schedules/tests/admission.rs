@@ -2,10 +2,10 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-#[path = "../../../crates/transport/src/admission.rs"]
+#[path = "../../../crates/server/transport/src/admission.rs"]
 #[allow(dead_code, reason = "handshakes are counted with the clock")]
 mod admission;
-#[path = "../../../crates/transport/src/limits.rs"]
+#[path = "../../../crates/server/transport/src/limits.rs"]
 #[allow(dead_code, unreachable_pub, reason = "every bound of the transport, part of its face")]
 mod limits;
 

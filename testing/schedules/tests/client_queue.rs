@@ -3,7 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-#[path = "../../../crates/node/src/serving/clients/client_queue.rs"]
+#[path = "../../../crates/server/node/src/serving/clients/client_queue.rs"]
 #[allow(dead_code, reason = "what the dispatcher asks besides")]
 mod client_queue;
 

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-#[path = "../../../crates/node/src/execution/committer.rs"]
+#[path = "../../../crates/server/node/src/execution/committer.rs"]
 mod committer;
 
 use committer::{Commit, CommitError, Committer};

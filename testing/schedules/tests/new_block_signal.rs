@@ -3,7 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-#[path = "../../../crates/node/src/serving/clients/new_block_signal.rs"]
+#[path = "../../../crates/server/node/src/serving/clients/new_block_signal.rs"]
 mod new_block_signal;
 
 use new_block_signal::NewBlockSignal;

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-#[path = "../../../crates/transport/src/outbox.rs"]
+#[path = "../../../crates/server/transport/src/outbox.rs"]
 #[allow(unreachable_pub, reason = "part of the transport's face")]
 mod outbox;
 

@@ -5,9 +5,9 @@
 
 mod common;
 
-#[path = "../../../crates/node/src/serving/clients/signature_credit.rs"]
+#[path = "../../../crates/server/node/src/serving/clients/signature_credit.rs"]
 mod signature_credit;
-#[path = "../../../crates/node/src/process/workers.rs"]
+#[path = "../../../crates/server/node/src/process/workers.rs"]
 #[allow(dead_code, reason = "what the core asks of the workers")]
 mod workers;
 

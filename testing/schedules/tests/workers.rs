@@ -5,7 +5,7 @@
 
 mod common;
 
-#[path = "../../../crates/node/src/process/workers.rs"]
+#[path = "../../../crates/server/node/src/process/workers.rs"]
 mod workers;
 
 use common::supervisor::Supervisor;

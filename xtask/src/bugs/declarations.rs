@@ -4,7 +4,8 @@
 use crate::tree::{CRATE_DIRECTORIES, Tree};
 
 /// The source files that declare injected bugs.
-const LISTS: &[&str] = &["crates/types/src/injected_bugs/bugs.rs", "crates/storage/src/injected_bugs.rs"];
+const LISTS: &[&str] =
+    &["crates/engine/types/src/injected_bugs/bugs.rs", "crates/server/storage/src/injected_bugs.rs"];
 
 /// A deliberate bug that can be enabled at run time, to check that the tests detect it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,5 +1,5 @@
 //! Checks the dependencies between crates and between directories against the tables in
-//! `xtask/src/layers.rs`, and that `crates/workspace-hack` is up to date.
+//! `xtask/src/layers.rs`, and that `crates/support/workspace-hack` is up to date.
 
 use crate::crate_graph::violations;
 use crate::imports::forbidden_imports;

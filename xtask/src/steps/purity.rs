@@ -11,16 +11,16 @@ use toml::Table;
 const NO_STD: &[&str] = &["types", "protocol"];
 /// These files use `std`, but they are compiled only into tests with injected bugs.
 const TEST_ONLY: &[&str] =
-    &["crates/types/src/injected_bugs/switch.rs", "crates/types/src/counters/per_thread.rs"];
+    &["crates/engine/types/src/injected_bugs/switch.rs", "crates/engine/types/src/counters/per_thread.rs"];
 /// The crates that the simulator runs unchanged, which must therefore be deterministic.
 const DETERMINISTIC_CRATES: &[&str] = &[
-    "crates/types",
-    "crates/protocol",
-    "crates/replica",
-    "crates/application",
-    "crates/ledger",
-    "crates/session",
-    "crates/membership",
+    "crates/engine/types",
+    "crates/engine/protocol",
+    "crates/engine/replica",
+    "crates/engine/application",
+    "crates/engine/ledger",
+    "crates/client/session",
+    "crates/engine/membership",
     "testing/adversary",
 ];
 
@@ -41,23 +41,23 @@ const BANNED_METHODS: &[&str] =
 /// The hidden constructor of `Verified`, and the only sources that may name it.
 const CONSTRUCTOR: &str = "assume_verified";
 const MAY_CONSTRUCT_VERIFIED: &[&str] =
-    &["crates/types/src/verified.rs", "crates/crypto/src/", "testing/sim/src/"];
+    &["crates/engine/types/src/verified.rs", "crates/engine/crypto/src/", "testing/sim/src/"];
 
 /// The start mode for a replica that shares its key with another, and the only sources that may use
 /// it. It exists for the simulator's Byzantine replicas.
 const TWIN: &str = "Twin";
-const MAY_START_TWINS: &[&str] = &["crates/protocol/src/", "testing/sim/src/"];
+const MAY_START_TWINS: &[&str] = &["crates/engine/protocol/src/", "testing/sim/src/"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let (mut report, sources) = (Report::default(), production_sources(tree));
     for name in NO_STD {
-        let library = format!("crates/{name}/src/lib.rs");
+        let library = format!("crates/engine/{name}/src/lib.rs");
         let is_declared = tree.read(&library).is_some_and(|text| is_no_std(&text));
         let problem = format!(
             "{library} does not begin with `#![no_std]`; this crate must not use the operating system"
         );
         report.check(if is_declared { Vec::new() } else { vec![problem] });
-        let folder = format!("crates/{name}/");
+        let folder = format!("crates/engine/{name}/");
         let is_shipped = |path: &str| path.starts_with(&folder) && !TEST_ONLY.contains(&path);
         for (path, text) in sources.iter().filter(|(path, _)| is_shipped(path)) {
             report.check(impurities(text).into_iter().map(|what| format!("{path}:{what}")).collect());
@@ -68,7 +68,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         let path = format!("{directory}/clippy.toml");
         let problems = match tree.read(&path) {
             Some(text) => missing_bans(&text, &root),
-            None => vec!["is missing; add a symbolic link to crates/replica/clippy.toml".to_owned()],
+            None => vec!["is missing; add a symbolic link to crates/engine/replica/clippy.toml".to_owned()],
         };
         report.check(problems.into_iter().map(|what| format!("{path} {what}")).collect());
     }

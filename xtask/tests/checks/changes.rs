@@ -5,8 +5,8 @@ use xtask::{Changes, Steps, Tree};
 const MEMBERS: &[(&str, &str)] = &[
     ("outvote-chat", "apps/chat"),
     ("outvote-chat-terminal", "apps/chat/terminal"),
-    ("outvote-client", "crates/client"),
-    ("outvote-client-dir", "crates/client-dir"),
+    ("outvote-client", "crates/client/client"),
+    ("outvote-client-dir", "crates/client/client-dir"),
     ("xtask", "xtask"),
 ];
 
@@ -23,7 +23,7 @@ fn steps(files: &[&str]) -> Vec<&'static str> {
 #[test]
 fn a_file_selects_its_innermost_package_and_the_package_that_tests_it() {
     assert_eq!(packages("apps/chat/src/lib.rs"), ["outvote-chat"]);
-    assert_eq!(packages("crates/client-dir/src/lib.rs"), ["outvote-client-dir"]);
+    assert_eq!(packages("crates/client/client-dir/src/lib.rs"), ["outvote-client-dir"]);
     assert_eq!(packages("apps/chat/terminal/src/lib.rs"), ["outvote-chat-terminal", "outvote-cli"]);
     assert_eq!(packages("crates/cli/src/commands/laboratory/sim.rs"), ["outvote-laboratory"]);
     assert_eq!(packages("apps/chat/web/src/main.ts"), [""; 0]);
@@ -33,7 +33,7 @@ fn a_file_selects_its_innermost_package_and_the_package_that_tests_it() {
 fn only_the_changed_parts_add_steps() {
     assert_eq!(steps(&[]), ["readme", "clippy"]);
     assert_eq!(steps(&["docs/bft.md"]), ["readme", "page", "clippy"]);
-    assert_eq!(steps(&["crates/client/src/lib.rs"]), ["readme", "product", "slow", "clippy"]);
+    assert_eq!(steps(&["crates/client/client/src/lib.rs"]), ["readme", "product", "slow", "clippy"]);
     assert_eq!(steps(&["xtask/src/lib.rs"]), ["readme", "build", "tests", "clippy", "measuring"]);
     assert_eq!(steps(&["examples/tiny-bft/README.md"]), ["readme", "tiny-bft", "clippy"]);
     assert_eq!(

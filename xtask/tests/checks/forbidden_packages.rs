@@ -61,7 +61,7 @@ fn only_nat_traversal_and_acme_use_http_clients() {
     let allowed =
         "igd-next instant-acme iroh iroh-metrics iroh-relay n0-dns-resolver reqwest tokio-rustls-acme";
     assert_eq!(users.join(" "), allowed);
-    for path in ["crates/node/Cargo.toml", "apps/chat/Cargo.toml"] {
+    for path in ["crates/server/node/Cargo.toml", "apps/chat/Cargo.toml"] {
         let manifest = xtask::Tree::own().read(path).expect("manifest");
         assert!(!manifest.contains("\"client\""), "{path} enables hyper's client");
     }

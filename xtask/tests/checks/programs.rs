@@ -18,7 +18,8 @@ fn only_executables_built_for_tests_count_as_test_programs() {
 
 #[test]
 fn the_longest_programs_start_first() {
-    let all = [("testing/laboratory", "networks"), ("crates/cli", "commands"), ("crates/types", "types")];
+    let all =
+        [("testing/laboratory", "networks"), ("crates/cli", "commands"), ("crates/engine/types", "types")];
     let [networks, commands, types] = all.map(|(folder, name)| Program {
         folder: format!("{}/../{folder}", env!("CARGO_MANIFEST_DIR")).into(),
         source: format!("tests/{name}/main.rs"),

@@ -26,7 +26,9 @@ fn no_std_must_be_unconditional() {
 
 #[test]
 fn the_root_keys_must_be_repeated() {
-    let own = xtask::Tree::own().read("crates/replica/clippy.toml").expect("crates/replica/clippy.toml");
+    let own = xtask::Tree::own()
+        .read("crates/engine/replica/clippy.toml")
+        .expect("crates/engine/replica/clippy.toml");
     let problems = missing_bans(&own, "allow-unwrap-in-tests = true\nmsrv = \"1.95\"\n");
     assert_eq!(problems.len(), 1, "{problems:?}");
     assert!(problems[0].contains("msrv"), "{problems:?}");

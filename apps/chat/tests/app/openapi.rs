@@ -368,7 +368,7 @@ async fn the_openapi_document_lists_exactly_the_rejections() {
 fn every_route_is_registered_with_its_description() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut makers = Vec::new();
-    let mut folders = vec![root.join("src/http"), root.join("../../crates/node/src/http")];
+    let mut folders = vec![root.join("src/http"), root.join("../../crates/server/node/src/http")];
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();

@@ -82,7 +82,7 @@ fn vectors(stage: &Stage) -> Vec<Value> {
 }
 
 /// The program therefore gives the library's verdicts, and `every_vector_has_its_verdict` in
-/// `crates/session` checks those.
+/// `crates/client/session` checks those.
 #[test]
 fn the_program_reads_each_vector_as_the_library_does() {
     let stage = Stage::new(PROGRAM);

@@ -1,4 +1,4 @@
-/** Signs and sends queries in the user's name. This mirrors `crates/types/src/caller.rs`. */
+/** Signs and sends queries in the user's name. This mirrors `crates/engine/types/src/caller.rs`. */
 
 import type { Exchange, QueryClient, SendQuery } from '../client/query-client.ts';
 import { HttpError, type Origin, type Replicas, UnreachableError } from '../client/replicas.ts';

@@ -1,4 +1,4 @@
-/** Blob IDs and manifests. This mirrors `crates/types/src/blob.rs` and `crates/blobs`. */
+/** Blob IDs and manifests. This mirrors `crates/engine/types/src/blob.rs` and `crates/server/blobs`. */
 
 import { Reader, Writer } from '../encoding/borsh.ts';
 import { areEqual, bytesOf, concat } from '../encoding/bytes.ts';

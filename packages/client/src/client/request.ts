@@ -1,4 +1,4 @@
-/** Builds signed requests with one operation. This mirrors `crates/types/src/request.rs`. */
+/** Builds signed requests with one operation. This mirrors `crates/engine/types/src/request.rs`. */
 
 import { Writer } from '../encoding/borsh.ts';
 import { concat } from '../encoding/bytes.ts';

@@ -1,6 +1,6 @@
 /**
  * Facts that a machine signs about itself and that another machine may relay. This mirrors
- * `crates/node/src/serving/attestation.rs`.
+ * `crates/server/node/src/serving/attestation.rs`.
  */
 
 import { fromHex, toHex, utf8 } from '../encoding/bytes.ts';

@@ -1,6 +1,6 @@
 /**
  * The canonical encodings of the data that replicas sign or hash. This mirrors the structs in
- * `crates/types`.
+ * `crates/engine/types`.
  */
 
 import { type Reader, Writer } from '../encoding/borsh.ts';

@@ -1,6 +1,6 @@
 /**
  * Decodes a committee, which defines whose signatures count and how many are needed. This mirrors
- * `crates/types/src/{committee,quorum}.rs`.
+ * `crates/engine/types/src/{committee,quorum}.rs`.
  */
 
 import { BorshError, Reader } from '../encoding/borsh.ts';

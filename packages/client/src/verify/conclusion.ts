@@ -1,6 +1,6 @@
 /**
  * Determines what a valid receipt proves about its request. This mirrors
- * `crates/session/src/receipt/conclusion.rs`, including its wording.
+ * `crates/client/session/src/receipt/conclusion.rs`, including its wording.
  */
 
 import type { Answer, ResultKind } from './format.ts';

@@ -1,4 +1,4 @@
-/** SHA-256 digests and Merkle trees. This mirrors `crates/types/src/{digest,merkle}.rs`. */
+/** SHA-256 digests and Merkle trees. This mirrors `crates/engine/types/src/{digest,merkle}.rs`. */
 
 import { sha256 } from '@noble/hashes/sha2.js';
 

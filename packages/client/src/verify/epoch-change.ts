@@ -1,7 +1,7 @@
 /**
  * Verifies the proofs of membership changes ("border proofs") that lead from one committee to the
- * next. This mirrors `crates/types/src/{change,epoch_change}.rs` and
- * `crates/crypto/src/{epoch_change,lineage}.rs`.
+ * next. This mirrors `crates/engine/types/src/{change,epoch_change}.rs` and
+ * `crates/engine/crypto/src/{epoch_change,lineage}.rs`.
  */
 
 import { BorshError, Reader, Writer } from '../encoding/borsh.ts';

@@ -1,6 +1,6 @@
 /**
  * Verifies evidence of equivocation: two conflicting messages that one replica signed for the same
- * slot. This mirrors `crates/types/src/evidence.rs` for pairs of headers or votes. The rarer
+ * slot. This mirrors `crates/engine/types/src/evidence.rs` for pairs of headers or votes. The rarer
  * evidence about view changes is checked only by the replicas and the command-line client.
  */
 

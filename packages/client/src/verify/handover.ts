@@ -1,6 +1,6 @@
 /**
  * Decodes handovers, with which a committee authorises a new cluster to continue the chat. This
- * mirrors `crates/crypto/src/handover.rs`.
+ * mirrors `crates/engine/crypto/src/handover.rs`.
  */
 
 import { BorshError, Reader, Writer } from '../encoding/borsh.ts';

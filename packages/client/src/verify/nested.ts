@@ -1,4 +1,4 @@
-/** The leaf of a nested request (M15). This mirrors `crates/types/src/nested.rs`. */
+/** The leaf of a nested request (M15). This mirrors `crates/engine/types/src/nested.rs`. */
 
 import { areEqual } from '../encoding/bytes.ts';
 import { Writer } from '../encoding/borsh.ts';

@@ -1,6 +1,6 @@
 /**
  * Verifies a receipt, using only its contents and the committee. This mirrors
- * `crates/session/src/receipt/verify.rs`.
+ * `crates/client/session/src/receipt/verify.rs`.
  */
 
 import { areEqual, toHex, utf8 } from '../encoding/bytes.ts';

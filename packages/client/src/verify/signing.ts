@@ -1,6 +1,6 @@
 /**
  * Builds the bytes that are signed: `domain || kind || SHA-256(body)`. This mirrors
- * `crates/types/src/signing.rs`.
+ * `crates/engine/types/src/signing.rs`.
  */
 
 import { Writer } from '../encoding/borsh.ts';

@@ -1,9 +1,9 @@
-//! Checks that only the list in `crates/directory` spells a path inside a replica directory.
+//! Checks that only the list in `crates/server/directory` spells a path inside a replica directory.
 
 use crate::rust_source::without_tests;
 
 /// The file with the list.
-const LIST: &str = "crates/directory/src/files.rs";
+const LIST: &str = "crates/server/directory/src/files.rs";
 /// The starts of such paths, as string literals.
 const STARTS: &[&str] = &["\"data/", "\"config/", "\"keys/", "\"client/", "\"state.redb"];
 /// The ways to enter one of its folders.
@@ -43,9 +43,9 @@ mod tests {
     fn a_path_is_found_in_the_product_but_not_in_a_sentence_or_a_test() {
         let count = |path, text| spelled(path, text).len();
         for text in ["const FILE: &str = \"data/new\";", "root.join(\"keys\")", "data.join(\"new\")"] {
-            assert_eq!(count("crates/node/src/new.rs", text), 1, "{text}");
-            assert_eq!(count("crates/node/tests/new.rs", text), 0, "{text}");
+            assert_eq!(count("crates/server/node/src/new.rs", text), 1, "{text}");
+            assert_eq!(count("crates/server/node/tests/new.rs", text), 0, "{text}");
         }
-        assert_eq!(count("crates/node/src/new.rs", "fail(\"data/log is missing\")"), 0);
+        assert_eq!(count("crates/server/node/src/new.rs", "fail(\"data/log is missing\")"), 0);
     }
 }

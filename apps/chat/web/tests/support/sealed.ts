@@ -10,7 +10,7 @@ import { committeeAt } from './client.ts';
 import type { TestCluster } from 'outvote-client/test-support/cluster';
 import type { Demo } from './demo.ts';
 
-/** The layout of the log, from `crates/storage/src/log/sector.rs`. */
+/** The layout of the log, from `crates/server/storage/src/log/sector.rs`. */
 const SECTOR_BYTES = 512;
 const SECTOR_HEADER_BYTES = 48;
 

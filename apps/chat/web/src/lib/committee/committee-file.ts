@@ -1,6 +1,6 @@
 /**
  * Writes `committee.toml` from the verified committee, so that the serving machine cannot change a
- * key in it. This mirrors `CommitteeFile::to_toml_with_names` in `crates/session`.
+ * key in it. This mirrors `CommitteeFile::to_toml_with_names` in `crates/client/session`.
  */
 
 import { rulesIn } from 'outvote-client/audit';

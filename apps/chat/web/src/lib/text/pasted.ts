@@ -1,6 +1,6 @@
 /**
  * Cleans links, codes and public identities that have passed through a messenger, a mail program or
- * an editor. This mirrors `crates/text/src/pasted.rs`.
+ * an editor. This mirrors `crates/support/text/src/pasted.rs`.
  */
 
 /** The most text that is cleaned. */
