@@ -8,7 +8,7 @@ import { CommitteeError } from '../src/verify/committee.ts';
 import { followEpochChanges, readEpochChangeProof } from '../src/verify/epoch-change.ts';
 
 type Vector = { about: string; first: string; proofs: string[]; holds: boolean; present?: string; digest?: string };
-const vectors: Vector[] = JSON.parse(readFileSync('../../docs/border-vectors.json', 'utf8'));
+const vectors: Vector[] = JSON.parse(readFileSync('../../testing/vectors/border-vectors.json', 'utf8'));
 
 const follow = async ({ first, proofs }: Vector) =>
   followEpochChanges(bytesOf(first), proofs.map(bytesOf).map(readEpochChangeProof));

@@ -49,7 +49,7 @@ async function committeeOf(text: string): Promise<Committee | null> {
 }
 
 async function judgeAll(file: string, fewest: number): Promise<void> {
-  const vectors: Vector[] = JSON.parse(readFileSync(`../../docs/${file}`, 'utf8'));
+  const vectors: Vector[] = JSON.parse(readFileSync(`../../testing/vectors/${file}`, 'utf8'));
   const [committees, receipts] = [texts(vectors, (vector) => vector.committee), texts(vectors, (vector) => vector.receipt)];
   assert.ok(vectors.length > fewest && vectors.some((vector) => vector.holds));
   for (const [at, { about, holds, conclusion, explanation }] of vectors.entries()) {

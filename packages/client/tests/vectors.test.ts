@@ -10,7 +10,7 @@ import { ReceiptError } from '../src/verify/format.ts';
 import { verifyReceipt } from '../src/verify/receipt.ts';
 import { committeeBytes } from './support/committee-file.ts';
 
-const read = (name: string) => readFileSync(`../../docs/${name}`, 'utf8');
+const read = (name: string) => readFileSync(`../../testing/vectors/${name}`, 'utf8');
 
 const { bytes, cluster } = committeeBytes(read('receipt-example-committee.toml'));
 const committee = decodeCommittee(bytes);

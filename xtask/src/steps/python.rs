@@ -9,7 +9,8 @@ use std::path::PathBuf;
 /// The versions are pinned, because newer ones may report different problems.
 const RUFF: &[&str] = &["ruff==0.17.8"];
 const MYPY: &[&str] = &["mypy==2.5.0", "types-PyYAML==6.0.12.20261229"];
-const PROGRAMS: &[&str] = &["docs/verify_receipt.py", "packaging/check", "xtask/scripts/wine_scenarios.py"];
+const PROGRAMS: &[&str] =
+    &["examples/verify_receipt.py", "packaging/check", "xtask/scripts/wine_scenarios.py"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let checks = [

@@ -1,5 +1,5 @@
 //! Checks many altered receipts without starting a process for each one. One Python process runs
-//! `docs/verify_receipt.py`, and the library stands in for the program.
+//! `examples/verify_receipt.py`, and the library stands in for the program.
 
 use crate::receipts::{Verifiers, document};
 use outvote::Receipt;

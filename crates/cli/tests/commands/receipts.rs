@@ -1,4 +1,4 @@
-//! Runs `docs/verify_receipt.py` alongside the program's own verifier, and checks that both reject
+//! Runs `examples/verify_receipt.py` alongside the program's own verifier, and checks that both reject
 //! the same receipts.
 
 use crate::PROGRAM;
@@ -8,16 +8,16 @@ use serde_json::{Value, json};
 use std::fs;
 use std::process::Command;
 
-const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/");
+const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../testing/vectors/");
 const EXAMPLES: [&str; 2] = ["receipt-example.json", "receipt-example-released.json"];
 
 pub(crate) fn document(name: &str) -> String {
-    fs::read_to_string(format!("{DOCS}{name}")).unwrap()
+    fs::read_to_string(format!("{VECTORS}{name}")).unwrap()
 }
 
 /// The source of the Python verifier.
 pub(crate) fn documents_verifier() -> String {
-    document("verify_receipt.py")
+    include_str!("../../../../examples/verify_receipt.py").to_owned()
 }
 
 /// Whether this machine can run it.

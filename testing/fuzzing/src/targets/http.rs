@@ -23,7 +23,7 @@ struct Harness {
 
 fn harness() -> Option<Harness> {
     let runtime = Builder::new_current_thread().enable_all().build().ok()?;
-    let file = CommitteeFile::parse(include_str!("../../../../docs/receipt-example-committee.toml")).ok()?;
+    let file = CommitteeFile::parse(include_str!("../../../vectors/receipt-example-committee.toml")).ok()?;
     let config = ExecutorConfig::new(&samples::committee());
     let executor = Executor::open(Box::new(MemoryBackend::new()), Box::new(Chat), config).ok()?;
     let side = runtime.block_on(async { HttpSide::new(file, executor, outvote_chat::routes) });

@@ -27,8 +27,8 @@ pub(crate) fn run(input: &[u8]) {
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     vec![
-        include_bytes!("../../../../docs/receipt-example.json").to_vec(),
-        include_bytes!("../../../../docs/receipt-example-released.json").to_vec(),
+        include_bytes!("../../../vectors/receipt-example.json").to_vec(),
+        include_bytes!("../../../vectors/receipt-example-released.json").to_vec(),
     ]
 }
 

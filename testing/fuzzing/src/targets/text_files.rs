@@ -41,7 +41,7 @@ pub(crate) fn run(input: &[u8]) {
 }
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
-    let committee = include_bytes!("../../../../docs/receipt-example-committee.toml").to_vec();
+    let committee = include_bytes!("../../../vectors/receipt-example-committee.toml").to_vec();
     let config =
         b"[network]\nlisten = \"127.0.0.1:4000\"\nhttp = \"127.0.0.1:4001\"\nhttp_hosts = [\"a\"]\n\n\
         [batch]\ncount_max = 4096\nbytes_max = 4194304\n\n[timeouts]\nview_ms = 500\n\n\

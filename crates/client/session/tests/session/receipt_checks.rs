@@ -296,7 +296,7 @@ fn the_documented_example_is_up_to_date() {
         outvote_session::CommitteeFile::create(members, [7; 32], false, outvote_types::Parameters::default())
             .unwrap();
     assert_eq!(file.committee, cluster.committee);
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../testing/vectors");
     for (name, text) in [
         ("receipt-example.json", receipt.to_json()),
         ("receipt-example-released.json", released.to_json()),

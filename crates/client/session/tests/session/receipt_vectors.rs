@@ -1,5 +1,5 @@
-//! Generates and checks `docs/receipt-vectors.json`, the test vectors for receipt verifiers. The
-//! web app's verifier and `docs/verify_receipt.py` are tested against the same file.
+//! Generates and checks `testing/vectors/receipt-vectors.json`, the test vectors for receipt verifiers. The
+//! web app's verifier and `examples/verify_receipt.py` are tested against the same file.
 //!
 //! Each vector has the text of a `committee` file and of a `receipt`, and `holds`, which says
 //! whether the receipt is valid. Valid receipts also have a `conclusion` and an `explanation`.
@@ -22,7 +22,7 @@ use outvote_session::epoch_changes::lineage_in;
 use outvote_session::{ProvenOperation, Receipt};
 use serde_json::{Value, json};
 
-const DOCUMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs");
+const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../testing/vectors");
 /// A character that is repeated so often is written once, with its count.
 const RUN_MIN: usize = 200;
 
@@ -54,7 +54,7 @@ fn the_documented_vectors_are_up_to_date() {
 
 #[allow(clippy::disallowed_methods, reason = "a test may renew the document's vectors")]
 fn is_current(name: &str, cases: &[Case]) {
-    let file = format!("{DOCUMENTS}/{name}");
+    let file = format!("{VECTORS}/{name}");
     let mut lines = Vec::new();
     for (at, case) in cases.iter().enumerate() {
         let mut vector = json!({

@@ -1,5 +1,5 @@
 //! Tests membership changes and epoch change proofs. The proofs are also published in
-//! `docs/border-vectors.json`, for verifiers in other languages.
+//! `testing/vectors/border-vectors.json`, for verifiers in other languages.
 
 use crate::common::key;
 use outvote_crypto::{Checker, CommitteeChain, Ed25519, Rejected, Verifier, check_signed_change, sign_body};
@@ -231,7 +231,7 @@ fn each_proof_has_the_verdict_that_the_vectors_state() {
     vectors.of_signatures(Mode::Federated);
     vectors.of_proofs();
     let text = format!("[\n{}\n]\n", vectors.0.join(",\n"));
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/border-vectors.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../testing/vectors/border-vectors.json");
     if std::env::var_os("OUTVOTE_UPDATE_EXAMPLES").is_some() {
         std::fs::write(path, &text).unwrap();
     }

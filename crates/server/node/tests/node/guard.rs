@@ -26,7 +26,8 @@ const ORIGIN: &str = "origin-not-allowed";
 
 fn side() -> HttpSide {
     let file =
-        CommitteeFile::parse(include_str!("../../../../../docs/receipt-example-committee.toml")).unwrap();
+        CommitteeFile::parse(include_str!("../../../../../testing/vectors/receipt-example-committee.toml"))
+            .unwrap();
     let file = file.with_http(
         ["127.0.0.1:4000", "127.0.0.1:4001", "ada.example.net:80", "ben.example.net:443"].map(String::from),
     );

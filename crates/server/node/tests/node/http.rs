@@ -42,7 +42,8 @@ impl Application for Silent {
 
 fn side(application: Silent) -> HttpSide {
     let file =
-        CommitteeFile::parse(include_str!("../../../../../docs/receipt-example-committee.toml")).unwrap();
+        CommitteeFile::parse(include_str!("../../../../../testing/vectors/receipt-example-committee.toml"))
+            .unwrap();
     let config = ExecutorConfig::new(&file.committee);
     let executor = Executor::open(Box::new(MemoryBackend::new()), Box::new(application), config).unwrap();
     HttpSide::new(file, executor, |handle| {

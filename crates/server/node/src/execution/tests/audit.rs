@@ -30,7 +30,7 @@ impl Disk {
         let home = tempfile::tempdir().unwrap();
         std::fs::create_dir(home.path().join("data")).unwrap();
         let archive = TestArchive::open(StateStore::in_memory(StateOptions::default()).unwrap()).unwrap();
-        let committee = include_str!("../../../../../../docs/receipt-example-committee.toml");
+        let committee = include_str!("../../../../../../testing/vectors/receipt-example-committee.toml");
         Self { home, archive, committee: CommitteeFile::parse(committee).unwrap() }
     }
 

@@ -37,8 +37,10 @@ impl Application for Endless {
 // B1
 #[test]
 fn queries_hold_few_views_and_are_given_up_after_a_minute() {
-    let committee =
-        CommitteeFile::parse(include_str!("../../../../../../docs/receipt-example-committee.toml")).unwrap();
+    let committee = CommitteeFile::parse(include_str!(
+        "../../../../../../testing/vectors/receipt-example-committee.toml"
+    ))
+    .unwrap();
     let (config, (starts, started)) = (ExecutorConfig::new(&committee.committee), channel());
     let open =
         || Executor::open(Box::new(MemoryBackend::new()), Box::new(Endless(starts.clone())), config).unwrap();

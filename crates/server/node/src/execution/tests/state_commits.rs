@@ -211,7 +211,7 @@ pub(super) fn block(parent: Digest, sequence: u64) -> Block {
 fn clients_are_notified_of_a_block_while_its_checkpoint_waits_for_the_disk() {
     let (home, file) = (tempfile::tempdir().unwrap(), File::default());
     let store = StateStore::on_backend(file.clone(), "the state", StateOptions::default()).unwrap();
-    let committee = include_str!("../../../../../../docs/receipt-example-committee.toml");
+    let committee = include_str!("../../../../../../testing/vectors/receipt-example-committee.toml");
     let mut committee = CommitteeFile::parse(committee).unwrap();
     committee.committee.parameters.checkpoint_interval = 1;
     let mut parent = committee.committee.genesis_id();
@@ -260,7 +260,7 @@ impl Application for Thinker {
 fn session_lookups_run_after_blocks_have_had_their_time() {
     let home = tempfile::tempdir().unwrap();
     let store = StateStore::in_memory(StateOptions::default()).unwrap();
-    let committee = include_str!("../../../../../../docs/receipt-example-committee.toml");
+    let committee = include_str!("../../../../../../testing/vectors/receipt-example-committee.toml");
     let committee = CommitteeFile::parse(committee).unwrap();
     let mut parent = committee.committee.genesis_id();
     let (begins, begun) = channel();
@@ -296,7 +296,7 @@ fn a_query_that_hits_a_corrupt_database_stops_the_replica() {
     // Far more than the cache holds, and where sessions are looked for.
     let keys = (0..=u8::MAX).map(|name| [&b"\x01s"[..], &[name; 33]].concat());
     commit(&mut store, &keys.map(|key| ("state", key, Some(vec![0u8; 4096]))).collect::<Vec<_>>());
-    let committee = include_str!("../../../../../../docs/receipt-example-committee.toml");
+    let committee = include_str!("../../../../../../testing/vectors/receipt-example-committee.toml");
     let committee = CommitteeFile::parse(committee).unwrap();
     let execution = TestExecution::start(home.path(), store, committee, Idle).unwrap();
     assert!(execution.ask_session(PublicKey::default()));
