@@ -27,7 +27,8 @@ struct Unpacked {
 pub(crate) fn check(tree: &Tree) -> Report {
     use_idle_time();
     let inspect = || {
-        let (metadata, mut report) = (metadata(tree, &["--no-deps"])?, Report::default());
+        let metadata = metadata(tree, &["--no-deps"])?;
+        let mut report = Report::default();
         report.check(unpublished_dependencies(&metadata));
         if report.is_good() {
             for package in package(tree, &metadata, &tree.target().join("packages"))? {

@@ -181,7 +181,9 @@ fn replay(tree: &Tree, target: &str, file: &str) -> io::Result<bool> {
 
 fn fuzz(tree: &Tree, target: &str, options: &Options, out: &mut impl Write) -> io::Result<Outcome> {
     let folder = |kind: &str| tree.path(&format!("testing/fuzz/{kind}/{target}"));
-    let (found, kept, artifacts) = (folder("found"), folder("corpus"), folder("artifacts"));
+    let found = folder("found");
+    let kept = folder("corpus");
+    let artifacts = folder("artifacts");
     fs::create_dir_all(&found)?;
     fs::create_dir_all(&artifacts)?;
     let limit = match (options.minutes, options.executions) {

@@ -31,7 +31,9 @@ struct Cluster {
 /// # Errors
 /// If an argument is invalid or a command fails.
 pub(crate) fn measure(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
-    let (mut messages, mut port, mut program) = (100_000_u64, "17000", None);
+    let mut messages = 100_000_u64;
+    let mut port = "17000";
+    let mut program = None;
     for pair in arguments.chunks(2) {
         match *pair {
             ["--messages", count] => messages = count.parse().map_err(|_| io::Error::other(USAGE))?,
@@ -87,7 +89,8 @@ impl Cluster {
         let mut command = Command::new(&program);
         command.args(["demo", "--home", "demo", "--no-open", "--port", port]).current_dir(&folder);
         let demo = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn()?;
-        let (cluster, started) = (Self { program, folder, demo }, Instant::now());
+        let cluster = Self { program, folder, demo };
+        let started = Instant::now();
         // The lobby exists once the newest rules are in effect.
         while let Err(error) =
             cluster.chat(&["register", "ada"]).and_then(|_| cluster.chat(&["join", "lobby"]))
@@ -121,7 +124,8 @@ impl Cluster {
 
     /// Runs a chat command. Returns its duration and, on Linux, its peak resident memory in KiB.
     fn measure(&self, arguments: &[&str]) -> io::Result<(Duration, Option<u64>)> {
-        let (started, mut peak) = (Instant::now(), None);
+        let started = Instant::now();
+        let mut peak = None;
         let mut child = self.command(arguments).stdout(Stdio::null()).spawn()?;
         loop {
             let status = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();

@@ -143,8 +143,11 @@ fn branches(
 
 /// Splits code into words, `::` and punctuation, each with its 1-based line number.
 fn tokens(code: &str) -> Vec<(usize, &str)> {
-    let (bytes, length) = (code.as_bytes(), code.len());
-    let (mut found, mut line, mut at) = (Vec::new(), 1, 0);
+    let bytes = code.as_bytes();
+    let length = code.len();
+    let mut found = Vec::new();
+    let mut line = 1;
+    let mut at = 0;
     while at < length {
         let start = at;
         while at < length && matches!(bytes[at], b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'_' | 0x80..) {

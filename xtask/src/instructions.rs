@@ -63,7 +63,8 @@ pub(crate) fn compare(tree: &Tree) -> io::Result<bool> {
 fn count(tree: &Tree) -> io::Result<Counts> {
     let built = programs::build(tree, &["--test", "injected_bugs", "--features", INJECTED_BUG_FEATURES]);
     let program = built.and_then(loads_in).map_err(io::Error::other)?;
-    let (path, profile) = (program.path.to_string_lossy(), tree.target().join("cachegrind.out"));
+    let path = program.path.to_string_lossy();
+    let profile = tree.target().join("cachegrind.out");
     let output = format!("--cachegrind-out-file={}", profile.display());
     let of_load = |load: &&str| {
         let arguments =

@@ -48,7 +48,8 @@ struct Release<'a> {
 pub(crate) fn run(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
     let options = Options::parse(arguments).map_err(io::Error::other)?;
     let target_directory = std::path::absolute(tree.target())?;
-    let (output, work) = (target_directory.join("artifacts"), target_directory.join("artifacts-work"));
+    let output = target_directory.join("artifacts");
+    let work = target_directory.join("artifacts-work");
     let release = Release { tree, options, output, work, started: Instant::now() };
     let is_complete = !release.options.builds || release.build_all()?;
     Ok((!release.options.checks || release.check()?) && is_complete)
@@ -61,7 +62,8 @@ impl Release<'_> {
         for program in &self.options.programs {
             programs.push((Target::of_program(program)?, std::path::absolute(program)?));
         }
-        let (mut targets, mut failed) = (self.options.targets.clone(), Vec::new());
+        let mut targets = self.options.targets.clone();
+        let mut failed = Vec::new();
         let mut succeeds = |target: Target, result: io::Result<()>| {
             let Err(error) = result else { return true };
             self.progress(&format!("{} is left out: {error}", target.name()));
@@ -143,7 +145,8 @@ impl Release<'_> {
         write(&self.output.join("SHA256SUMS"), sums)?;
         self.progress(&format!("finished in {}", self.output.display()));
         for file in entries(&self.output)? {
-            let (name, bytes) = (file.file_name().unwrap_or_default().display(), fs::metadata(&file)?.len());
+            let name = file.file_name().unwrap_or_default().display();
+            let bytes = fs::metadata(&file)?.len();
             writeln!(io::stdout(), "{:>9} KiB  {name}", bytes.div_ceil(1024))?;
         }
         Ok(())

@@ -47,7 +47,8 @@ pub(crate) fn run(tree: &Tree, names: &[&str], out: &mut impl Write) -> io::Resu
     }
     let mut is_good = true;
     for (name, part) in PARTS.iter().filter(|(name, _)| names.is_empty() || names.contains(name)) {
-        let (start, report) = (Instant::now(), part(tree));
+        let start = Instant::now();
+        let report = part(tree);
         print(out, name, &report, start.elapsed().as_secs_f64())?;
         is_good &= report.is_good();
     }

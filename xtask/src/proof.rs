@@ -32,7 +32,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
 }
 
 fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
-    let (model, mut report) = (read(tree)?, Report::default());
+    let model = read(tree)?;
+    let mut report = Report::default();
     let rule_set = read_rules(&tree.read(PROTOCOL_RULES).unwrap_or_default());
     let unknown = model.rules.iter().filter(|rule| !rule_set.rules.contains_key(*rule));
     report.check(unknown.map(|rule| format!("{MODEL} cites {rule}, which {PROTOCOL_RULES} lacks")).collect());
@@ -66,7 +67,8 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
 
 /// `cargo xtask proof [BUG]`: prints a shortest run in which each injected bug breaks safety.
 pub(crate) fn counterexamples(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<()> {
-    let (model, z3) = (read(tree).map_err(io::Error::other)?, Z3::install(tree).map_err(io::Error::other)?);
+    let model = read(tree).map_err(io::Error::other)?;
+    let z3 = Z3::install(tree).map_err(io::Error::other)?;
     let names: Vec<&str> = model.bugs.iter().map(|(name, _)| name.as_str()).collect();
     if only.is_some_and(|name| !names.contains(&name)) {
         return Err(io::Error::other(format!("{MODEL} has no such bug; it has {}", names.join(", "))));

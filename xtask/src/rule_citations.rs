@@ -125,8 +125,10 @@ fn is_number(word: &str) -> bool {
 /// Finds the rule numbers that appear as whole words, each with its offset. Fault IDs such as
 /// `F-P12` do not count.
 fn numbers_in(text: &str) -> Vec<(usize, &str)> {
-    let (bytes, mut found) = (text.as_bytes(), Vec::new());
-    let (mut at, end) = (0, bytes.len().saturating_sub(1));
+    let bytes = text.as_bytes();
+    let mut found = Vec::new();
+    let mut at = 0;
+    let end = bytes.len().saturating_sub(1);
     while at < end {
         if let (b'A'..=b'Z', b'1'..=b'9') = (bytes[at], bytes[at + 1]) {
             let (before, rest) = text.split_at(at);

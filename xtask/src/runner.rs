@@ -177,7 +177,8 @@ fn run_concurrently(
             waiting = later;
             for step in ready {
                 running.push(step.name);
-                let (done, run) = (done.clone(), &run);
+                let done = done.clone();
+                let run = &run;
                 scope.spawn(move || {
                     let start = Instant::now();
                     let report = panic::catch_unwind(AssertUnwindSafe(|| run(step)));

@@ -18,10 +18,12 @@ pub struct Split {
 /// Splits a source file into code and comments.
 #[must_use]
 pub fn split(source: &str) -> Split {
-    let (bytes, length) = (source.as_bytes(), source.len());
+    let bytes = source.as_bytes();
+    let length = source.len();
     let mut parts = Split::default();
     // The code from `start` to `at` has not been copied yet.
-    let (mut start, mut at) = (0, 0);
+    let mut start = 0;
+    let mut at = 0;
     while at < length {
         let token = match bytes[at] {
             b'\n' => {
@@ -83,7 +85,9 @@ fn comment(rest: &str) -> Option<(&str, usize)> {
         let end = rest.find('\n').unwrap_or(rest.len());
         return Some((&rest[2..end], end));
     }
-    let (inner, mut depth, mut at) = (rest.strip_prefix("/*")?, 1, 0);
+    let inner = rest.strip_prefix("/*")?;
+    let mut depth = 1;
+    let mut at = 0;
     loop {
         match inner.as_bytes().get(at..at + 2)? {
             b"*/" if depth == 1 => return Some((&inner[..at], at + 4)),
@@ -97,7 +101,9 @@ fn comment(rest: &str) -> Option<(&str, usize)> {
 /// Returns the length of the string literal that `rest` starts with, from its opening quote. A raw
 /// string has no escapes, and its closing quote is followed by `raw_hashes`.
 fn string_length(rest: &str, raw_hashes: Option<&str>) -> usize {
-    let (bytes, length, hashes) = (rest.as_bytes(), rest.len(), raw_hashes.unwrap_or_default());
+    let bytes = rest.as_bytes();
+    let length = rest.len();
+    let hashes = raw_hashes.unwrap_or_default();
     let mut at = 1;
     while at < length {
         match bytes[at] {
@@ -123,9 +129,14 @@ fn line_breaks(text: &str) -> String {
 
 /// Returns the offsets at which `needle`, which must not be empty, appears in `text`.
 pub(crate) fn offsets(text: &str, needle: &str) -> Vec<usize> {
-    let (bytes, needle) = (text.as_bytes(), needle.as_bytes());
-    let (first, last, width) = (needle[0], needle[needle.len() - 1], needle.len() - 1);
-    let (mut found, mut at, end) = (Vec::new(), 0, bytes.len().saturating_sub(width));
+    let bytes = text.as_bytes();
+    let needle = needle.as_bytes();
+    let first = needle[0];
+    let last = needle[needle.len() - 1];
+    let width = needle.len() - 1;
+    let mut found = Vec::new();
+    let mut at = 0;
+    let end = bytes.len().saturating_sub(width);
     while at < end {
         if bytes[at] == first && bytes[at + width] == last && bytes[at..].starts_with(needle) {
             found.push(at);

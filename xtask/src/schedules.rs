@@ -22,7 +22,9 @@ const USAGE: &str = "cargo xtask schedules [--count N] [--seed S] [--only TEST]"
 /// # Errors
 /// Fails if writing the output fails or Cargo cannot be started.
 pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::Result<bool> {
-    let (mut count, mut seed, mut only) = (COUNT, "0", None);
+    let mut count = COUNT;
+    let mut seed = "0";
+    let mut only = None;
     let (pairs, rest) = arguments.as_chunks();
     for [option, value] in pairs {
         match *option {
@@ -42,7 +44,8 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
     command.arg("--").args(only).args(["--nocapture", "--test-threads", "1"]);
     command.env("OUTVOTE_SCHEDULES", count).env("OUTVOTE_SCHEDULES_SEED", seed);
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
-    let (mut passed, mut failures) = (0u64, Vec::new());
+    let mut passed = 0u64;
+    let mut failures = Vec::new();
     for line in child.stdout.take().into_iter().flat_map(|stdout| BufReader::new(stdout).lines()) {
         let line = line?;
         if line.ends_with(PASSED_MARK) {

@@ -86,7 +86,8 @@ impl Library {
     fn to_toml(&self) -> String {
         let significant = if self.version.starts_with("0.") { 2 } else { 1 };
         let version = self.version.split('.').take(significant).collect::<Vec<_>>().join(".");
-        let (name, features) = (&self.name, self.features.split_terminator(',').collect::<Vec<_>>());
+        let name = &self.name;
+        let features = self.features.split_terminator(',').collect::<Vec<_>>();
         // The key includes the version, because a build can contain two versions of one library.
         format!(
             "{name}-{} = {{ package = {name:?}, version = {version:?}, default-features = false, features = {features:?} }}\n",

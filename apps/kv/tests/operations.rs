@@ -22,7 +22,8 @@ impl Store {
     }
 
     fn cas(&mut self, key: &str, expected: Option<&str>, value: Option<&str>) -> KvAnswer {
-        let (expected, value) = (expected.map(Into::into), value.map(Into::into));
+        let expected = expected.map(Into::into);
+        let value = value.map(Into::into);
         self.run(&KvOperation::Cas { key: key.into(), expected, value }).unwrap()
     }
 

@@ -45,7 +45,8 @@ pub async fn failover(
     let target = Arc::new(Target::connect(kind, addresses, CLIENTS, CLIENTS, DEFAULT_BATCH).await?);
     let mut tasks = JoinSet::new();
     for client in 0..CLIENTS {
-        let (target, payload) = (target.clone(), payload.clone());
+        let target = target.clone();
+        let payload = payload.clone();
         tasks.spawn(async move {
             // The task ends when its member is killed.
             for number in 0.. {
@@ -70,7 +71,8 @@ pub async fn failover(
     kill_process(pid, Signal::KILL).map_err(|error| error.to_string())?;
     let mut probes = JoinSet::new();
     for (number, address) in others.into_iter().enumerate() {
-        let (address, operation) = (address.clone(), payload.operation(CLIENTS + number, 0));
+        let address = address.clone();
+        let operation = payload.operation(CLIENTS + number, 0);
         probes.spawn(async move { probe(kind, &address, operation, before).await });
     }
     let first = tokio::time::timeout(RECOVERY_TIMEOUT, probes.join_next()).await;

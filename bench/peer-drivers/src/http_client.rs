@@ -51,7 +51,9 @@ async fn exchange(
         body.len()
     );
     open.get_mut().write_all(&[head.as_bytes(), body.as_bytes()].concat()).await?;
-    let (mut length, mut is_chunked, mut line) = (0usize, false, String::new());
+    let mut length = 0usize;
+    let mut is_chunked = false;
+    let mut line = String::new();
     loop {
         line.clear();
         if open.read_line(&mut line).await? == 0 {

@@ -69,14 +69,18 @@ impl Measured {
 /// # Errors
 /// Fails if too many operations fail, or none completes.
 pub async fn measure(target: Arc<Target>, load: &Load) -> Result<Measured, String> {
-    let (begun, payload, written) = (Instant::now(), load.payload.clone(), target.clone());
+    let begun = Instant::now();
+    let payload = load.payload.clone();
+    let written = target.clone();
     let put = move |client, number| {
-        let (target, operation) = (written.clone(), payload.operation(client, number));
+        let target = written.clone();
+        let operation = payload.operation(client, number);
         async move { target.put(client, operation).await }
     };
     let mut measured = drive(load, put).await?;
     if let (Target::Pool(pool), None) = (&*target, load.rate) {
-        let (from, blocks) = (begun + load.warm_up, [vec![(begun, 0)], pool.blocks()].concat());
+        let from = begun + load.warm_up;
+        let blocks = [vec![(begun, 0)], pool.blocks()].concat();
         measured.ops_per_s =
             rate_of_blocks(&blocks, from, from + load.measured).unwrap_or(measured.ops_per_s);
     }
@@ -117,7 +121,8 @@ where
     };
     let mut tasks = JoinSet::new();
     for (client, schedule) in schedules.into_iter().enumerate() {
-        let (operation, recorder) = (operation.clone(), recorder.clone());
+        let operation = operation.clone();
+        let recorder = recorder.clone();
         tasks.spawn(async move {
             let mut numbers = 0..;
             let begin = move |intended| {
@@ -132,7 +137,8 @@ where
     if tokio::time::timeout(DRAIN_TIMEOUT, all).await.is_err() {
         recorder.refused("the last operations timed out");
     }
-    let (committed_ops, (failed_ops, first_failure)) = (recorder.count(), recorder.refusals());
+    let committed_ops = recorder.count();
+    let (failed_ops, first_failure) = recorder.refusals();
     if failed_ops > FAILURES_MAX && !load.is_overload {
         let why = first_failure.unwrap_or_default();
         return Err(format!("{failed_ops} operations failed, first: {why}"));

@@ -67,7 +67,8 @@ pub async fn read(addresses: &[String], readers: Readers, load: &Load) -> Result
         member.get(key(0), false).await?;
     }
     let get = move |client: usize, number: u64| {
-        let (members, value) = (members.clone(), value.clone());
+        let members = members.clone();
+        let value = value.clone();
         // Each client cycles through all keys from its own offset.
         let key = key(client as u64 * 7919 + number * 613);
         async move {
@@ -80,7 +81,8 @@ pub async fn read(addresses: &[String], readers: Readers, load: &Load) -> Result
     };
     let payload = load.payload.clone();
     let put = move |client, number| {
-        let (leader, (key, value)) = (leader.clone(), payload.operation(client, number));
+        let leader = leader.clone();
+        let (key, value) = payload.operation(client, number);
         async move { leader.put(key, value).await }
     };
     let writes = async {

@@ -74,7 +74,8 @@ struct Installed {
 /// Fails if the results file is unusable. A system that fails is only reported as skipped.
 pub async fn run(environment: &Environment, plan: &Plan, say: &dyn Fn(&str)) -> Result<Outcome, PeerError> {
     let (journal, entries) = Journal::open(&environment.results)?;
-    let (mut outcome, mut installed) = (Outcome::default(), BTreeMap::new());
+    let mut outcome = Outcome::default();
+    let mut installed = BTreeMap::new();
     let needed = plan.loads(&plan.tables, &outcome.results);
     for system in
         plan.systems.iter().filter(|system| needed.iter().any(|load| load.system == system.about.name))
@@ -251,7 +252,8 @@ impl Campaign<'_> {
     }
 
     async fn measure(&self, load: Load, setting: &str, folder: &Path) -> Result<Measurement, PeerError> {
-        let (Installed { system, programs, .. }, plan) = (&self.installed[load.system], self.plan);
+        let Installed { system, programs, .. } = &self.installed[load.system];
+        let plan = self.plan;
         match (system.kind, system.settings().iter().find(|known| known.name == setting)) {
             (Kind::Ours(ours), _) => {
                 fresh(folder)?;

@@ -29,13 +29,15 @@ impl Scale {
     /// Fits the finite values between two pixel positions, with a margin.
     fn new(values: impl Iterator<Item = f64> + Clone, pixels: (f64, f64)) -> Self {
         let finite = values.filter(|value| value.is_finite());
-        let (low, high) = (finite.clone().reduce(f64::min), finite.reduce(f64::max));
+        let low = finite.clone().reduce(f64::min);
+        let high = finite.reduce(f64::max);
         Self { values: (low.unwrap_or(1.0) / 1.3, high.unwrap_or(1.0) * 1.3), pixels }
     }
 
     /// Returns a value's position. An infinite value lies at the end of the axis.
     fn place(&self, value: f64) -> f64 {
-        let ((low, high), (start, end)) = (self.values, self.pixels);
+        let (low, high) = self.values;
+        let (start, end) = self.pixels;
         start + (end - start) * (value.min(high) / low).ln() / (high / low).ln()
     }
 
@@ -66,7 +68,8 @@ pub(crate) fn draw(report: &PeersReport, title: &str) -> String {
         (!curve.is_empty()).then_some((name, colour, curve))
     });
     for (number, (name, colour, curve)) in curves.enumerate() {
-        let (x, y) = (LEFT + 380.0 * (number / 4) as f64, 44.0 + 17.0 * (number % 4) as f64);
+        let x = LEFT + 380.0 * (number / 4) as f64;
+        let y = 44.0 + 17.0 * (number % 4) as f64;
         svg.line((x, y - 4.0), (x + 22.0, y - 4.0), colour, 4.0);
         svg.text((x + 28.0, y), 12.0, Anchor::Start, &report.short_name(name));
         let place = |point: &&LatencyPoint| (across.place(point.rate as f64), up.place(point.p99_ms.value));
@@ -87,7 +90,8 @@ fn draw_grid(svg: &mut Svg, across: &Scale, up: &Scale) {
         svg.text((x, BOTTOM + 17.0), 11.0, Anchor::Middle, &group_digits(rate));
     }
     for ms in up.marks() {
-        let (y, number) = (up.place(ms), if ms < 1.0 { format!("{ms:.1}") } else { group_digits(ms) });
+        let y = up.place(ms);
+        let number = if ms < 1.0 { format!("{ms:.1}") } else { group_digits(ms) };
         svg.line((LEFT, y), (RIGHT, y), GRID, 1.0);
         svg.text((LEFT - 6.0, y + 4.0), 11.0, Anchor::End, &format!("{number} ms"));
     }

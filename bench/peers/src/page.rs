@@ -317,7 +317,8 @@ pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
         let path = path.to_path_buf();
         move |source| PeerError::File { path, source }
     };
-    let (path, folder) = (docs.join("reference/benchmarks.md"), docs.join("reference/benchmarks"));
+    let path = docs.join("reference/benchmarks.md");
+    let folder = docs.join("reference/benchmarks");
     let mut page = without_references(&std::fs::read_to_string(&path).map_err(failed(&path))?);
     for table in &report.plan.tables {
         page = replace_section(&page, markers(*table), &section(report, *table), &path)?;

@@ -39,7 +39,8 @@ pub(crate) fn bars(report: &PeersReport, chart: &BarChart) -> String {
     let [min, max] = [f64::min, f64::max].map(|extreme| values.clone().reduce(extreme).unwrap_or(1.0));
     // A logarithmic axis starts at a power of ten below every value, so that every bar has a
     // length.
-    let (first, last) = (min.log10().ceil() - 1.0, max.log10().ceil());
+    let first = min.log10().ceil() - 1.0;
+    let last = max.log10().ceil();
     let length_of = |value: f64| {
         LENGTH * if is_logarithmic { (value.log10() - first) / (last - first) } else { value / max }
     };
@@ -72,10 +73,12 @@ pub(crate) fn bars(report: &PeersReport, chart: &BarChart) -> String {
 
 /// Draws groups of ratios to etcd, with one bar per legend entry in each group.
 pub(crate) fn ratios(title: &str, legend: &[String], groups: &[(String, Vec<ThroughputPair>)]) -> String {
-    let (left, length) = (190.0, LEFT + LENGTH - 130.0);
+    let left = 190.0;
+    let length = LEFT + LENGTH - 130.0;
     let all = groups.iter().flat_map(|(_, pairs)| pairs).filter_map(|pair| pair.ratio.map(f64::from));
     let unit = length / all.fold(1.0, f64::max);
-    let (first, high) = (50.0 + THIN * legend.len() as f64, THIN * legend.len() as f64 + 10.0);
+    let first = 50.0 + THIN * legend.len() as f64;
+    let high = THIN * legend.len() as f64 + 10.0;
     let bottom = first + high * groups.len() as f64;
     let mut svg = Svg::new(left + length + 60.0, bottom + 22.0);
     svg.text((10.0, 20.0), 14.0, Anchor::Start, title);

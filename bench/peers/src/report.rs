@@ -184,7 +184,8 @@ impl PeersReport {
     /// Builds the report of a run.
     #[must_use]
     pub fn new(plan: &Plan, outcome: Outcome, host: String, command: String, date: String) -> Self {
-        let (Outcome { results, versions, skipped, is_in_parts }, machines) = (outcome, plan.machines());
+        let Outcome { results, versions, skipped, is_in_parts } = outcome;
+        let machines = plan.machines();
         let is_measured =
             |system: &&System| results.0.iter().any(|sample| sample.system == system.about.name);
         let row =

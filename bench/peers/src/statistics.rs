@@ -86,8 +86,8 @@ impl Figure {
     /// Returns the median and the range, or `None` if there are no values.
     #[must_use]
     pub fn of(values: &[f64]) -> Option<Self> {
-        let (lowest, highest) =
-            (values.iter().copied().reduce(f64::min)?, values.iter().copied().reduce(f64::max)?);
+        let lowest = values.iter().copied().reduce(f64::min)?;
+        let highest = values.iter().copied().reduce(f64::max)?;
         Some(Self { value: median(values)?, lowest, highest })
     }
 }
@@ -115,6 +115,7 @@ pub fn median(values: &[f64]) -> Option<f64> {
 /// finite number.
 #[must_use]
 pub fn ratio(ours: Option<f64>, theirs: Option<f64>) -> Option<f64> {
-    let (ours, theirs) = (ours?, theirs?);
+    let ours = ours?;
+    let theirs = theirs?;
     (theirs > 0.0 && theirs.is_finite()).then(|| ours / theirs)
 }

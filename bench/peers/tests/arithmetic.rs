@@ -70,7 +70,8 @@ fn a_ratio_needs_both_figures_and_a_nonzero_divisor() {
 
 #[test]
 fn the_best_setting_is_found_in_two_rounds_and_is_the_one_reported() {
-    let (load, settings) = (saturated(REFERENCE), ["slow", "lucky", "best"]);
+    let load = saturated(REFERENCE);
+    let settings = ["slow", "lucky", "best"];
     let rate = |setting, round| match (setting, round) {
         ("slow", _) => 80.0,
         ("lucky", 1) => 100.0,
@@ -79,7 +80,8 @@ fn the_best_setting_is_found_in_two_rounds_and_is_the_one_reported() {
         (_, 3 | 4) => 60.0,
         _ => 95.0,
     };
-    let (mut results, mut measured) = (Results::default(), Vec::new());
+    let mut results = Results::default();
+    let mut measured = Vec::new();
     for round in 1..=5 {
         let due = results.missing(load, round, &settings);
         results.0.extend(
@@ -95,7 +97,8 @@ fn the_best_setting_is_found_in_two_rounds_and_is_the_one_reported() {
 
 #[test]
 fn an_open_loop_prefers_the_lowest_p99_without_failures_and_a_failover_the_shortest_time() {
-    let (open, killed) = (offered(REFERENCE, 1000), Load::new(REFERENCE, None, Workload::Failover));
+    let open = offered(REFERENCE, 1000);
+    let killed = Load::new(REFERENCE, None, Workload::Failover);
     let failover = |ms| Measurement { failover_ms: Some(ms), ..Measurement::default() };
     let results = Results(vec![
         sample(open, "busy", 1, measure(1001.0, 1.0, 9.0)),
@@ -109,7 +112,8 @@ fn an_open_loop_prefers_the_lowest_p99_without_failures_and_a_failover_the_short
 
 #[test]
 fn a_round_in_which_nothing_was_served_counts_among_the_rates_but_has_no_latency() {
-    let (mut results, stalled) = (Results::default(), measure(0.0, 0.0, 0.0));
+    let mut results = Results::default();
+    let stalled = measure(0.0, 0.0, 0.0);
     add(&mut results, saturated(EACH), [measure(1000.0, 4.0, 9.0), stalled, stalled]);
     let figures = [THROUGHPUT, P50].map(|pick| results.figure(saturated(EACH), pick).unwrap().value);
     assert_eq!(figures, [0.0, 4.0]);
@@ -175,7 +179,8 @@ fn systems_are_offered_the_same_loads_up_to_their_own_maximum() {
 
 #[test]
 fn a_round_with_failed_writes_counts_as_infinitely_slow() {
-    let (mut results, failing) = (Results::default(), Measurement { failed: 3, ..measure(1.0, 1.0, 1.0) });
+    let mut results = Results::default();
+    let failing = Measurement { failed: 3, ..measure(1.0, 1.0, 1.0) };
     add_rates(&mut results, saturated(REFERENCE), &[8000.0]);
     add(&mut results, offered(REFERENCE, 1000), [measure(1.0, 1.0, 4.0), failing, measure(1.0, 1.0, 6.0)]);
     add(&mut results, offered(REFERENCE, 4000), [failing, failing, measure(1.0, 1.0, 6.0)]);

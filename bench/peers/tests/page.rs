@@ -37,7 +37,8 @@ fn report_of(plan: &Plan) -> PeersReport {
                     failover_ms: (work == Workload::Failover).then_some(1700.0),
                     ..Measurement::default()
                 };
-                let (setting, date) = ("tuned".to_owned(), format!("2026-01-0{round}"));
+                let setting = "tuned".to_owned();
+                let date = format!("2026-01-0{round}");
                 outcome.results.0.push(Sample {
                     system: system.into(),
                     setting,

@@ -76,7 +76,8 @@ pub fn wrap_text(words: &str, indent: &str) -> String {
             _ => whole.push(word.to_owned()),
         }
     }
-    let (mut text, mut column) = (String::with_capacity(words.len() + 16), 0);
+    let mut text = String::with_capacity(words.len() + 16);
+    let mut column = 0;
     for word in whole {
         let length = word.chars().count();
         if column > 0 && column + 1 + length > COLUMNS {

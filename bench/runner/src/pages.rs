@@ -190,7 +190,8 @@ pub(crate) async fn measure(
     progress: Progress<'_>,
 ) -> Result<(PagesReport, f64), BenchError> {
     let rss_before = rss_mib(cluster);
-    let (address, load_before) = (page_address(cluster)?, load_average());
+    let address = page_address(cluster)?;
+    let load_before = load_average();
     let sent = Sent::default();
     // Open all streams before the first message is sent.
     let mut streams = Vec::with_capacity(plan.pages);
@@ -200,8 +201,10 @@ pub(crate) async fn measure(
     }
     let from = Instant::now() + plan.warm_up;
     let until = from + plan.measured;
-    let (seen, answered) = (Arc::new(Recorder::new(from, until)), Arc::new(Recorder::new(from, until)));
-    let (mut looking, mut writing) = (LoadGenerator::default(), LoadGenerator::default());
+    let seen = Arc::new(Recorder::new(from, until));
+    let answered = Arc::new(Recorder::new(from, until));
+    let mut looking = LoadGenerator::default();
+    let mut writing = LoadGenerator::default();
     for stream in streams {
         looking.add(watch(stream, reading, Arc::clone(&sent), Arc::clone(&seen)));
     }
@@ -211,7 +214,8 @@ pub(crate) async fn measure(
         writing.add(write(person, phrases, schedule, Arc::clone(&sent), Arc::clone(&answered)));
     }
     looking.run_for(plan.warm_up).await?;
-    let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
+    let replicas_before = cluster.usage();
+    let clients_before = Usage::of_this_process();
     let looked_at_before = Usage::of(cluster.pid(REPLICA));
     let mut rss_most = rss_before;
     while Instant::now() < until {
@@ -220,10 +224,12 @@ pub(crate) async fn measure(
         rss_most = rss_most.max(rss_mib(cluster));
         progress(&format!("{} messages sent", answered.count()));
     }
-    let (replicas, clients) = (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
+    let replicas = cluster.usage() - replicas_before;
+    let clients = Usage::of_this_process() - clients_before;
     let looked_at = Usage::of(cluster.pid(REPLICA)) - looked_at_before;
     writing.finish().await?;
-    let (sent, end) = (answered.timed(), Instant::now() + DRAIN_TIMEOUT);
+    let sent = answered.timed();
+    let end = Instant::now() + DRAIN_TIMEOUT;
     let expected = sent * plan.pages as u64;
     while seen.timed() < expected && Instant::now() < end {
         looking.run_for(Duration::from_millis(10)).await?;
@@ -269,7 +275,8 @@ pub(crate) async fn people(
     let named = people.iter().zip(0..).map(|((person, key), number): (_, u32)| {
         (person.clone(), key.public_key(), format!("person-{number}"))
     });
-    let (home, named) = (cluster.files.home(REPLICA), named.collect::<Vec<_>>());
+    let home = cluster.files.home(REPLICA);
+    let named = named.collect::<Vec<_>>();
     (phrases.register_users)(&home, &named)
         .await
         .map_err(|reason| BenchError::Cluster(format!("is closed: {reason}")))?;
@@ -296,7 +303,8 @@ async fn write(
             sent.push(intended);
             sent.len() - 1
         };
-        let (person, answered) = (person.clone(), Arc::clone(&answered));
+        let person = person.clone();
+        let answered = Arc::clone(&answered);
         let payload = (phrases.say)(ROOM, &format!("message {number} {PADDING}"));
         async move {
             match send_message(&person, payload).await? {
@@ -332,7 +340,8 @@ async fn watch(
     seen: Arc<Recorder>,
 ) -> Result<(), BenchError> {
     // Signed answers may overlap.
-    let (mut buffer, mut shown) = (Vec::with_capacity(64 << 10), Vec::new());
+    let mut buffer = Vec::with_capacity(64 << 10);
+    let mut shown = Vec::new();
     while stream.read_buf(&mut buffer).await? > 0 {
         let now = Instant::now();
         // An event ends with its line.

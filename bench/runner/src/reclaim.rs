@@ -65,7 +65,8 @@ pub fn measure<'a>(
         files.set_all(&[("retain_blocks", format!("0\nforget_after = \"{}s\"", age.as_secs()))])?;
         let mut cluster = Cluster::start(program, PublicKv::NAME, files)?;
         let workers = workers(&cluster.files.committee, options, &Payloads::new(options)?, true).await?;
-        let (begun, mut writers) = (Instant::now(), LoadGenerator::default());
+        let begun = Instant::now();
+        let mut writers = LoadGenerator::default();
         let until = begun + age + ROUND_TIMEOUT;
         let recorder = Arc::new(Recorder::new(begun, until));
         for worker in workers {
@@ -77,7 +78,8 @@ pub fn measure<'a>(
         writers.run_for(age / 10).await?;
         let warm = sample();
         writers.run_for(age * 8 / 10).await?;
-        let (started, (_, database_mib)) = (sample(), cluster.files.disk_mib(0));
+        let started = sample();
+        let (_, database_mib) = cluster.files.disk_mib(0);
         progress("waiting for the replicas to rewrite their databases");
         while !cluster.processes().map(Process::log_text).all(|log| log.contains(ROUND_ENDED)) {
             if Instant::now() + 2 * STEP >= until {
@@ -86,7 +88,8 @@ pub fn measure<'a>(
             writers.run_for(STEP).await?;
             cluster.check()?;
         }
-        let (ended, peak_mib) = (sample(), cluster.peak_mib());
+        let ended = sample();
+        let peak_mib = cluster.peak_mib();
         drop(writers);
         cluster.stop().await;
         let [before_per_s, during_per_s] = [(warm, started), (started, ended)]

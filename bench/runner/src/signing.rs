@@ -109,8 +109,8 @@ pub fn signing<'a>(
         progress("letting people in");
         let people = people(cluster, phrases).await?;
         let clients = Domain::clients(&cluster.files.committee.committee.cluster_id());
-        let (address, mut report) =
-            (page_address(cluster)?, SigningReport { cost_of, ..SigningReport::default() });
+        let address = page_address(cluster)?;
+        let mut report = SigningReport { cost_of, ..SigningReport::default() };
         // Alternate which kind runs first, because the state grows from run to run.
         for (run, is_signed) in (1..=2 * pairs).zip([false, true, true, false].into_iter().cycle()) {
             let seconds = (plan.warm_up + plan.measured + PAUSE_BETWEEN_RUNS).as_secs_f64();
@@ -138,7 +138,8 @@ pub fn signing<'a>(
                 measure(cluster, &people, phrases, (plan, reading), asking, progress).await?;
             let percent = |seconds: f64| 100.0 * seconds / pages.seconds;
             let others = (pages.cpu_seconds.replicas - looked_at) / (pages.n - 1).max(1) as f64;
-            let (looked_at_percent, others_percent) = (percent(looked_at), percent(others));
+            let looked_at_percent = percent(looked_at);
+            let others_percent = percent(others);
             let unanswered = unanswered.load(Ordering::Relaxed);
             let runs = if is_signed { &mut report.signed } else { &mut report.unsigned };
             runs.push(SigningRun { pages, looked_at_percent, others_percent, unanswered });

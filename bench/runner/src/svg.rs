@@ -71,7 +71,10 @@ impl Svg {
     /// A filled rectangle; one of no or negative size is left out.
     pub fn rectangle(&mut self, (x, y): (f64, f64), (width, height): (f64, f64), fill: &str) {
         if width > 0.0 && height > 0.0 {
-            let (x, y, width, height) = (number(x), number(y), number(width), number(height));
+            let x = number(x);
+            let y = number(y);
+            let width = number(width);
+            let height = number(height);
             let fill = escaped(fill);
             self.put(&format!(
                 "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\" fill=\"{fill}\"/>"
@@ -81,8 +84,12 @@ impl Svg {
 
     /// Draws a line between two points.
     pub fn line(&mut self, (x1, y1): (f64, f64), (x2, y2): (f64, f64), stroke: &str, width: f64) {
-        let (x1, y1, x2, y2) = (number(x1), number(y1), number(x2), number(y2));
-        let (stroke, width) = (escaped(stroke), number(width));
+        let x1 = number(x1);
+        let y1 = number(y1);
+        let x2 = number(x2);
+        let y2 = number(y2);
+        let stroke = escaped(stroke);
+        let width = number(width);
         self.put(&format!(
             "<line x1=\"{x1}\" y1=\"{y1}\" x2=\"{x2}\" y2=\"{y2}\" stroke=\"{stroke}\" stroke-width=\"{width}\"/>"
         ));
@@ -95,7 +102,8 @@ impl Svg {
             // Writing to a string cannot fail.
             let _ = write!(points, "{},{} ", number(*x), number(*y));
         }
-        let (points, stroke) = (points.trim_end(), escaped(stroke));
+        let points = points.trim_end();
+        let stroke = escaped(stroke);
         self.put(&format!(
             "<polyline points=\"{points}\" fill=\"none\" stroke=\"{stroke}\" stroke-width=\"1.5\"/>"
         ));
@@ -103,7 +111,11 @@ impl Svg {
 
     /// Draws text that is `size` pixels high.
     pub fn text(&mut self, (x, y): (f64, f64), size: f64, anchor: Anchor, words: &str) {
-        let (x, y, size, anchor, words) = (number(x), number(y), number(size), anchor.name(), escaped(words));
+        let x = number(x);
+        let y = number(y);
+        let size = number(size);
+        let anchor = anchor.name();
+        let words = escaped(words);
         self.put(&format!(
             "<text x=\"{x}\" y=\"{y}\" font-size=\"{size}\" text-anchor=\"{anchor}\" fill=\"#333\">{words}</text>"
         ));
@@ -113,7 +125,9 @@ impl Svg {
     /// drawing for screen readers.
     #[must_use]
     pub fn finished(self, title: &str) -> String {
-        let (width, height, title) = (number(self.width), number(self.height), escaped(title));
+        let width = number(self.width);
+        let height = number(self.height);
+        let title = escaped(title);
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{width}\" \
              height=\"{height}\" font-family=\"sans-serif\" role=\"img\">\n<title>{title}</title>\n\

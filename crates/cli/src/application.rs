@@ -51,7 +51,8 @@ impl App {
     /// `wanted`, or else the chat. Fails if `wanted` differs from the recorded application.
     pub(crate) fn of_home(home: &Path, wanted: Option<Self>) -> Result<Self, Failure> {
         let home = NodeDir::new(home);
-        let (shown, path) = (home.root().display(), home.application_file());
+        let shown = home.root().display();
+        let path = home.application_file();
         let owner = match home.application() {
             // This program records the application's name before creating any state, so unnamed
             // state comes from another program.

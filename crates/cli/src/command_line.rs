@@ -17,7 +17,8 @@ pub(crate) fn parse<T: FromArgMatches>(
     command: Command,
     arguments: impl IntoIterator<Item = OsString>,
 ) -> Result<T, Error> {
-    let (client_home, replica_home) = (default_client_home(), default_replica_home());
+    let client_home = default_client_home();
+    let replica_home = default_replica_home();
     let mut command = prepared(command).mut_subcommands(|one| match one.get_name() {
         name if CLIENT_COMMANDS.contains(&name) => with_default_home(one, client_home),
         name if REPLICA_COMMANDS.contains(&name) => with_default_home(one, replica_home),

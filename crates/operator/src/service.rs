@@ -184,7 +184,8 @@ impl Service {
         manager.check_running(self.scope)?;
         manager.check_program(self)?;
         self.check_can_start()?;
-        let (path, definition) = (manager.path(self.scope)?, manager.definition(self)?);
+        let path = manager.path(self.scope)?;
+        let definition = manager.definition(self)?;
         if read_generated(&path)?.is_some_and(|existing| !manager.runs_home(&existing, &self.home)) {
             return Err(Failure::usage(format!(
                 "{} already runs another replica directory. To replace that service, first run `{}`",

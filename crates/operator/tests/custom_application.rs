@@ -69,7 +69,8 @@ fn replica_ports() -> [u16; 2] {
 }
 
 fn http_get(port: u16, path: &str) -> std::io::Result<String> {
-    let (mut stream, mut response) = (TcpStream::connect(("127.0.0.1", port))?, String::new());
+    let mut stream = TcpStream::connect(("127.0.0.1", port))?;
+    let mut response = String::new();
     write!(stream, "GET {path} HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n")?;
     stream.read_to_string(&mut response)?;
     Ok(response)
@@ -81,7 +82,8 @@ fn a_custom_application_is_set_up_and_started() {
     if let Ok(arguments) = std::env::var(ARGUMENTS) {
         act_as_example(&arguments);
     }
-    let (directory, [port, http]) = (tempfile::tempdir().unwrap(), replica_ports());
+    let directory = tempfile::tempdir().unwrap();
+    let [port, http] = replica_ports();
     let directory = directory.path();
 
     let (_, error) = run(directory, "status", 2);
@@ -154,8 +156,9 @@ fn a_custom_application_runs_gather_from_a_script() {
 #[cfg(feature = "overlay")]
 #[test]
 fn a_custom_client_reaches_a_key_address_with_only_the_committee_file_and_a_relay() {
-    let (ada, guest, [port, http]) =
-        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), replica_ports());
+    let ada = tempfile::tempdir().unwrap();
+    let guest = tempfile::tempdir().unwrap();
+    let [port, http] = replica_ports();
     let relays = format!("--relays http://127.0.0.1:{http}");
     let arguments = format!(
         "gather --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --https 127.0.0.1:{http} --behind-proxy \
@@ -238,7 +241,8 @@ impl Application for Owned {
 // E16
 #[test]
 fn a_replica_refuses_an_initial_state_that_differs_from_its_committees() {
-    let (directory, [port, http]) = (tempfile::tempdir().unwrap(), replica_ports());
+    let directory = tempfile::tempdir().unwrap();
+    let [port, http] = replica_ports();
     let directory = directory.path();
     std::fs::write(directory.join(OWNER), "ada").unwrap();
     let init = format!("init --address 127.0.0.1:{port} --http 127.0.0.1:{http} --output json");

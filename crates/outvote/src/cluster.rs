@@ -201,7 +201,8 @@ impl ClusterBuilder {
         // Four replicas hold over 100 files, tests run in parallel, and macOS allows 256 at first.
         outvote_util::os::raise_open_file_limit();
         let directory = TempDir::with_prefix("outvote-cluster-")?;
-        let (mut replicas, mut members) = (Vec::new(), Vec::new());
+        let mut replicas = Vec::new();
+        let mut members = Vec::new();
         for index in 0..self.count {
             let (replica, member) = LocalReplica::new(&directory, index)?;
             members.push(member);
@@ -255,7 +256,8 @@ impl Cluster {
     #[must_use]
     pub fn of(count: usize) -> ClusterBuilder {
         let configure: Configure = Mutex::new(Box::new(|_| ()));
-        let (mode, parameters) = (Mode::default(), Parameters::default());
+        let mode = Mode::default();
+        let parameters = Parameters::default();
         let routes = Box::new(|node: Node| node);
         ClusterBuilder {
             mode,

@@ -98,7 +98,8 @@ impl Snapshot {
     pub fn restore_single(&self, dir: impl AsRef<Path>) -> Result<(), SnapshotError> {
         let any = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
         let (_, _, created) = NodeDir::make_with(dir.as_ref(), any, any, |home, keys| {
-            let (members, parameters) = (vec![entry(keys, any)], Parameters::default());
+            let members = vec![entry(keys, any)];
+            let parameters = Parameters::default();
             let text = self.successor(Mode::Federated, members, false, parameters)?;
             let path = home.committee();
             atomic_file::replace(&path, text.as_bytes(), 0o644)
@@ -182,7 +183,8 @@ fn bind_error(network: &Network, source: io::Error) -> NodeError {
 
 /// Atomically creates the replica directory for a committee with one member, and returns its lock.
 fn create_directory(dir: &Path) -> Result<Lock, ClusterError> {
-    let (salt, any) = (salt()?, SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
+    let salt = salt()?;
+    let any = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
     let (_, _, created) = NodeDir::make_with(dir, any, any, |home, keys| {
         let members = vec![entry(keys, any)];
         let file = CommitteeFile::create_in(Mode::Federated, members, salt, false, Parameters::default());

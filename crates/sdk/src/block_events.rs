@@ -90,7 +90,8 @@ impl<C, O> BlockEvents<C, O> {
         let command = (self.decode_command)(payload).map_err(|error| {
             if payload.is_empty() { SubscriptionError::Concealed } else { SubscriptionError::Decode(error) }
         })?;
-        let (cursor, time) = (self.cursor, self.time);
+        let cursor = self.cursor;
+        let time = self.time;
         Ok(Some(Event { cursor, author: *author, time, sequence, position: *position, command, output }))
     }
 }

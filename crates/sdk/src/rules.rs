@@ -82,7 +82,8 @@ pub(crate) fn try_switch<M: StateMachine>(
     state: &mut StateWriter<'_>,
     is_sandbox: bool,
 ) -> Option<Answer> {
-    let (switch, reader) = (TypedSwitch::<M>(PhantomData), state.reader());
+    let switch = TypedSwitch::<M>(PhantomData);
+    let reader = state.reader();
     let (version, approvals) = switch.decode(operation)?;
     // Anybody can replay old approvals, so only those for the next version are verified.
     let is_due = active(&reader).checked_add(1) == Some(version)

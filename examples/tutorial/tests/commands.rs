@@ -118,7 +118,8 @@ fn start_dev(directory: &Path, port: u16) -> Process {
 }
 
 fn get_from(origin: &str, port: u16, path: &str) -> String {
-    let (address, mut response) = (format!("127.0.0.1:{port}"), String::new());
+    let address = format!("127.0.0.1:{port}");
+    let mut response = String::new();
     let headers = format!("Origin: {origin}\r\nConnection: close\r\n");
     let mut stream = TcpStream::connect(&address).unwrap();
     stream
@@ -152,7 +153,8 @@ fn start_explains_a_missing_directory_of_static_files() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn dev_serves_the_page_restarts_replicas_and_keeps_its_data() {
-    let (directory, port) = (tempfile::tempdir().unwrap(), free_ports());
+    let directory = tempfile::tempdir().unwrap();
+    let port = free_ports();
     let directory = directory.path();
     let start = |arguments: &str| Process::start(MY_CHAT, directory, arguments);
     assert!(
@@ -169,10 +171,8 @@ async fn dev_serves_the_page_restarts_replicas_and_keeps_its_data() {
     assert!(directory.join("dev-cluster/.gitignore").is_file());
 
     let committee = outvote::load_committee(&directory.join("dev-cluster/committee.toml")).unwrap();
-    let (cluster, local) = (
-        committee.committee.cluster_id().to_hex(),
-        "http://localhost:5173",
-    );
+    let cluster = committee.committee.cluster_id().to_hex();
+    let local = "http://localhost:5173";
     assert!(get_from(local, port, "/types.js").contains(&cluster));
     let client = get_from(local, port, "/outvote-client.js");
     assert!(client.contains("connectBytes") && client.contains("'wasm-unsafe-eval'"));
@@ -189,7 +189,10 @@ async fn dev_serves_the_page_restarts_replicas_and_keeps_its_data() {
     // These messages fill more than one page of `state dump`.
     let mut sending = tokio::task::JoinSet::new();
     for _ in 0..80 {
-        let (ada, to, text, seconds) = (ada.clone(), "ada".into(), "x".repeat(4000), 3600);
+        let to = "ada".into();
+        let ada = ada.clone();
+        let text = "x".repeat(4000);
+        let seconds = 3600;
         sending.spawn(async move {
             ada.execute(chat::Command::Send { to, text, seconds })
                 .await

@@ -50,7 +50,8 @@ fn only_its_own_timer_removes_a_message() {
     chat.execute(ADA, join("ada")).unwrap();
     chat.execute(BEN, join("ben")).unwrap();
     for (text, seconds) in [("brief", 60), ("lasting", 3600)] {
-        let (to, text) = ("ben".into(), text.into());
+        let to = "ben".into();
+        let text = text.into();
         chat.execute(ADA, Command::Send { to, text, seconds })
             .unwrap();
         chat.advance(Duration::from_secs(1));

@@ -392,7 +392,8 @@ export function encode<V extends Values, P extends keyof Values>(app: App<V>, pa
 /** Decodes a value that must span all of `bytes`. Throws a `CodecError` for any other input. */
 export function decode<V extends Values, P extends keyof Values>(app: App<V>, part: P, bytes: Uint8Array): V[P] {
   const decoder = new Decoder(app, part);
-  [decoder.input, decoder.microseconds] = [bytes, app.microseconds ?? false];
+  decoder.input = bytes;
+  decoder.microseconds = app.microseconds ?? false;
   const value = decoder.read(app[part] as Shape);
   if (decoder.input.length > 0) decoder.fail('the input has extra bytes after the value');
   return value as V[P];

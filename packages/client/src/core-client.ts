@@ -37,8 +37,12 @@ export class CoreClient {
   #status: Status = 'offline';
 
   constructor({ key, trust, onLie = () => void trust.refresh(), describe }: CoreOptions) {
-    [this.key, this.trust, this.replicas, this.committee] = [key, trust, trust.replicas, trust.committee];
-    [this.onLie, this.describe] = [onLie, describe];
+    this.key = key;
+    this.trust = trust;
+    this.replicas = trust.replicas;
+    this.committee = trust.committee;
+    this.onLie = onLie;
+    this.describe = describe;
   }
 
   get status(): Status {

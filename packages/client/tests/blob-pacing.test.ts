@@ -17,8 +17,11 @@ type Request = { atMs: number; bytes: number; queueMs: number };
 
 /** Uploads chunks through one first-in, first-out queue, and returns the requests. */
 async function simulate(count: number, conditionsAt: (ms: number) => Conditions): Promise<Request[]> {
-  let [nowMs, emptyMs, reported] = [0, 0, 0];
-  const [requests, responses] = [[] as Request[], [] as { atMs: number; resolve(): void }[]];
+  let nowMs = 0;
+  let emptyMs = 0;
+  let reported = 0;
+  const requests = [] as Request[];
+  const responses = [] as { atMs: number; resolve(): void }[];
   const received = Array<number>(count).fill(0);
   const request = (bytes: number) => {
     const { mbit, roundTripMs } = conditionsAt(nowMs);
@@ -56,7 +59,8 @@ const longestQueueMs = (requests: Request[]) => Math.max(...requests.map(({ queu
 
 /** Returns the rate at which these requests carried the file, without their headers. */
 function mbitOf(requests: Request[]): number {
-  const [first, last] = [requests[0], requests.at(-1)];
+  const first = requests[0];
+  const last = requests.at(-1);
   assert.ok(first !== undefined && last !== undefined);
   return requests.reduce((sum, { bytes }) => sum + bytes, 0) / (last.atMs + last.queueMs - first.atMs) / 125;
 }
@@ -114,7 +118,8 @@ test('64 kbit/s are enough, but a replica cannot stretch an upload by delaying e
 
 test('the upload waits for a stuck message for half a second, and not at all for an old one', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: 10_000 });
-  const [end, { signal }] = [new Promise(() => undefined), new AbortController()];
+  const end = new Promise(() => undefined);
+  const { signal } = new AbortController();
   const isOver = (waiting: Promise<void>) => Promise.race([waiting.then(() => true), setImmediate(false)]);
   const waiting = waitForMessages([{ sentAtMs: 9_900, end }], signal);
   context.mock.timers.tick(399);

@@ -16,7 +16,8 @@ const EXPIRES_AT = 16 + 1 + 32 + 1 + 32;
 
 /** Returns the hours for which a query stays valid, if the gateway claims to be this far ahead. */
 async function validHours(aheadHours: number): Promise<number> {
-  const [origin, key] = [{ id: 0, url: 'http://127.0.0.1:1' }, '00'.repeat(32)];
+  const origin = { id: 0, url: 'http://127.0.0.1:1' };
+  const key = '00'.repeat(32);
   const gateway = { presenter: key, link_key: key, time_us: (Date.now() + aheadHours * HOUR_MS) * 1_000 };
   const replicas = new Replicas([origin], () => Promise.resolve(new Response(JSON.stringify(gateway))));
   const trust = new Trust(replicas, makeCluster('caller').committee);

@@ -52,10 +52,12 @@ async function device(context: TestContext, seed: number, replicasNext = 3) {
 }
 
 test('aborting cancels a queued command, but not one that was sent', async (context) => {
-  const [{ core, commands, sent, execute, queued }, call] = [await device(context, 1), new AbortController()];
+  const { core, commands, sent, execute, queued } = await device(context, 1);
+  const call = new AbortController();
   const first = execute(1, call.signal);
   await until(() => sent.size === 1);
-  const [second, third] = [execute(2, call.signal), execute(3)];
+  const second = execute(2, call.signal);
+  const third = execute(3);
   await until(async () => (await queued()).length === 2);
   call.abort('no longer wanted');
   assert.ok((await first) instanceof OutcomeUnknownError);

@@ -4,7 +4,8 @@ import { connectBytes } from '../src/application/client.ts';
 
 test('a wrong key is rejected, and a key under the wrong option is not ignored', async () => {
   const cluster = '0'.repeat(64);
-  const [key, short] = [new Uint8Array(32), new Uint8Array(31)];
+  const key = new Uint8Array(32);
+  const short = new Uint8Array(31);
   await assert.rejects(connectBytes({ cluster, userKey: short }), /TypeError: userKey must be/);
   await assert.rejects(connectBytes({ cluster, secretKey: key } as never), /Pass the same key as userKey/);
 });

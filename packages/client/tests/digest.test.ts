@@ -10,7 +10,8 @@ test('a digest is SHA-256 of the concatenation', () => {
 });
 
 test('leaves and nodes are hashed under different first bytes', () => {
-  const [a, b] = [leaf(utf8('a')), leaf(utf8('b'))];
+  const a = leaf(utf8('a'));
+  const b = leaf(utf8('b'));
   assert.equal(toHex(a), '022a6979e6dab7aa5ae4c3e5e45f7e977112a7e63593820dbec1ec738a24f93c');
   const inner = root([a, b]);
   assert.notEqual(toHex(inner), toHex(digest(a, b)));
@@ -29,7 +30,8 @@ test('every path of every tree leads to its root, and from another leaf it does 
 
 // Faults: F-R07
 test('a signature is bound to cluster, epoch, configuration and kind', () => {
-  const [one, two] = [digest(utf8('1')), digest(utf8('2'))];
+  const one = digest(utf8('1'));
+  const two = digest(utf8('2'));
   const domains = [
     replicaDomain(one, 0n, one),
     replicaDomain(two, 0n, one),

@@ -58,7 +58,9 @@ test('the name in a later committee leads nowhere, and that very committee does'
   assert.equal(await leads(handovers, second, claiming(third, third)), false);
 
   const { bytes: strangers, secrets } = makeCluster('strangers');
-  const [later, checkpoint, [secret = new Uint8Array()]] = [claiming(strangers, first), new Uint8Array(72), secrets];
+  const later = claiming(strangers, first);
+  const checkpoint = new Uint8Array(72);
+  const [secret = new Uint8Array()] = secrets;
   const approve = (replica: number, timeUs: bigint, statement: Uint8Array) => {
     const body = digest(new Writer().u16(replica).u64(timeUs).fixed(statement, 32).bytes());
     return ed25519.sign(signingBytes(decodeCommittee(later).replicaDomain, Kind.Approval, body), secrets[replica] ?? secret);

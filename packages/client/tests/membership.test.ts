@@ -6,7 +6,9 @@ import { toHex } from '../src/encoding/bytes.ts';
 import { makeCluster, type TestCluster } from './support/cluster.ts';
 
 test('an outdated anchor is explained, also if the client can start from its stored committee', async ({ mock }) => {
-  const [old, restored, warn] = [makeCluster('old'), makeCluster('restored'), mock.method(console, 'warn', () => undefined).mock];
+  const old = makeCluster('old');
+  const restored = makeCluster('restored');
+  const warn = mock.method(console, 'warn', () => undefined).mock;
   const open = ({ bytes }: TestCluster) => {
     const replicas = new Replicas([{ id: 0, url: 'http://127.0.0.1:1' }], async () => Response.json({ committee: toHex(bytes) }));
     return Membership.open(replicas, toHex(old.committee.digest), false);

@@ -50,7 +50,8 @@ async function committeeOf(text: string): Promise<Committee | null> {
 
 async function judgeAll(file: string, fewest: number): Promise<void> {
   const vectors: Vector[] = JSON.parse(readFileSync(`../../testing/vectors/${file}`, 'utf8'));
-  const [committees, receipts] = [texts(vectors, (vector) => vector.committee), texts(vectors, (vector) => vector.receipt)];
+  const committees = texts(vectors, (vector) => vector.committee);
+  const receipts = texts(vectors, (vector) => vector.receipt);
   assert.ok(vectors.length > fewest && vectors.some((vector) => vector.holds));
   for (const [at, { about, holds, conclusion, explanation }] of vectors.entries()) {
     const committee = await committeeOf(committees[at] ?? '');

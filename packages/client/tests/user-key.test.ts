@@ -9,7 +9,8 @@ const keyOf = async (cluster: string, ...replaced: string[]) =>
   toHex((await browserKey({ cluster, replaced, visited: [] })).publicKey);
 
 test('a cluster without a key of its own keeps the key of the first earlier cluster that has one', async () => {
-  const [old, other] = [await keyOf('old'), await keyOf('other')];
+  const old = await keyOf('old');
+  const other = await keyOf('other');
   assert.equal(await keyOf('new', 'skipped', 'old', 'other'), old);
   assert.equal(await keyOf('new', 'other'), old);
   assert.equal(await keyOf('other', 'old'), other);

@@ -5,7 +5,9 @@ import { Watches } from '../src/application/watches.ts';
 
 // H21
 test('a watch ignores a response that was verified with an earlier committee', async () => {
-  const [epochs, reached, stop] = [[1n, 2n], [] as number[], new AbortController()];
+  const epochs = [1n, 2n];
+  const reached = [] as number[];
+  const stop = new AbortController();
   const ask = async () => {
     const epoch = epochs.shift();
     return { epoch, id: String(epoch), block: epoch === 1n ? 999 : 5, answer: { done: Uint8Array.of(Number(epoch)) } };

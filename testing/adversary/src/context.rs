@@ -42,7 +42,8 @@ impl LiarContext {
         seed: u64,
     ) -> Self {
         let domain = committee.domain();
-        let (rng, kept) = (SeededRng::new(seed), BTreeMap::new());
+        let rng = SeededRng::new(seed);
+        let kept = BTreeMap::new();
         Self { scheme, domain, quorum, me, rng, kept, counter: 0, extra_messages_every: 1, own: 0 }
     }
 

@@ -38,7 +38,8 @@ impl Equivocator {
         if is_federated(context) {
             // In crash-tolerant mode both blocks get committed, so make the fork visible by
             // emptying one.
-            (body.batches, batches) = (BoundedVec::default(), BoundedVec::default());
+            body.batches = BoundedVec::default();
+            batches = BoundedVec::default();
             body.payload_root = merkle::root(&[]);
         }
         let vote =

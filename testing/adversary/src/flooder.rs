@@ -48,7 +48,8 @@ impl Flooder {
                 let (view, committed) = self.position;
                 // Vary each message, so that a cache of seen messages does not help.
                 let stable = Sequence(number % committed.0.max(1));
-                let (rank, sitting_out) = (Rank { view, sequence: committed }, false);
+                let rank = Rank { view, sequence: committed };
+                let sitting_out = false;
                 let status = Status { view, rank, committed, stable, sitting_out, replica: context.me };
                 Message::Status(context.sign(status))
             }

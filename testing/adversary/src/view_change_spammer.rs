@@ -42,7 +42,8 @@ pub struct ViewJumper;
 impl Liar for ViewJumper {
     fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if matches!(action, Action::Send { .. }) && context.extra_messages(1) > 0 {
-            let (replica, everybody) = (context.me, Recipients::Others);
+            let replica = context.me;
+            let everybody = Recipients::Others;
             let view = View(FAR.saturating_add(context.rng.below(FAR)));
             let sequence = Sequence(view.0);
             let rank = Rank { view: View(view.0 - 1), sequence };

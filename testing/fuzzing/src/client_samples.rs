@@ -75,9 +75,11 @@ fn waiting_list() -> WaitingList {
 }
 
 fn gossip() -> MembershipGossip {
-    let (committee, time, by_one) =
-        (committee(), WallTime(5), || bounded_list(vec![(ReplicaId(1), SIGNATURE)]));
-    let (leave, come) = (bounded_list(vec![ReplicaId(0)]), bounded_list(committee.members[..1].to_vec()));
+    let committee = committee();
+    let time = WallTime(5);
+    let by_one = || bounded_list(vec![(ReplicaId(1), SIGNATURE)]);
+    let leave = bounded_list(vec![ReplicaId(0)]);
+    let come = bounded_list(committee.members[..1].to_vec());
     let change = Change { mode: committee.mode, expires: time, leave, come };
     let change = PendingChange {
         change,
@@ -107,12 +109,15 @@ fn gossip() -> MembershipGossip {
 
 fn leaf() -> (ResultLeaf, Answer) {
     let answer = Answer::refused("no-such-room", "there is no room `lobby`");
-    let (request, kind) = (Digest([5; 32]), ResultKind::Refused);
+    let request = Digest([5; 32]);
+    let kind = ResultKind::Refused;
     (ResultLeaf { request, index: 1, kind, answer: answer.digest() }, answer)
 }
 
 fn reply() -> Signed<Reply> {
-    let (sequence, id, result_root) = (Sequence(9), Digest([7; 32]), Digest([8; 32]));
+    let sequence = Sequence(9);
+    let id = Digest([7; 32]);
+    let result_root = Digest([8; 32]);
     signed(Reply { sequence, id, result_root, replica: ReplicaId(2) })
 }
 
@@ -154,7 +159,8 @@ fn receipt_parts() -> ReceiptParts {
 pub fn to_client() -> Vec<ToClient> {
     let (leaf, answer) = leaf();
     let hint = Hint { view: View(2), window_ms: 500, is_crowded: true };
-    let (session, nonce) = (SESSION, NONCE);
+    let session = SESSION;
+    let nonce = NONCE;
     let operations = bounded_list(vec![OperationOutcome { kind: leaf.kind, answer: answer.clone() }]);
     let result = ProvenResult { position: 1, session, nonce, request: leaf.request, operations };
     let bundle =
@@ -166,7 +172,9 @@ pub fn to_client() -> Vec<ToClient> {
         payload: blob(b"hello"),
         answer: Answer::done(vec![1, 2]),
     };
-    let (query, sequence, replica) = (Digest([4; 32]), Sequence(9), ReplicaId(2));
+    let query = Digest([4; 32]);
+    let sequence = Sequence(9);
+    let replica = ReplicaId(2);
     let outcome = signed(ResponseStatement { question: query, sequence, answer: answer.digest(), replica });
     let outcomes = signed(QueryResponses { each: bounded_list(vec![(1, outcome.body)]), replica });
     vec![

@@ -110,7 +110,9 @@ pub fn block() -> Block {
 #[must_use]
 pub fn vote(phase: Phase, replica: u16) -> Signed<Vote> {
     let header = header_at(0, 1);
-    let (view, sequence, id) = (header.view, header.sequence, header.id());
+    let view = header.view;
+    let sequence = header.sequence;
+    let id = header.id();
     signed(Vote { phase, view, sequence, id, replica: ReplicaId(replica) })
 }
 
@@ -138,7 +140,8 @@ pub fn timeout() -> TimeoutCertificate {
 
 fn head(replica: u16) -> Signed<ViewChangeHead> {
     let certificate = certificate(Phase::Prepare);
-    let (rank, id) = (certificate.rank(), certificate.id);
+    let rank = certificate.rank();
+    let id = certificate.id;
     signed(ViewChangeHead { view: View(1), rank, id, replica: ReplicaId(replica) })
 }
 
@@ -157,7 +160,8 @@ pub fn new_view() -> NewView {
 }
 
 fn checkpoint_vote(replica: u16) -> Signed<CheckpointVote> {
-    let (sequence, id) = (Sequence(1), header_at(0, 1).id());
+    let sequence = Sequence(1);
+    let id = header_at(0, 1).id();
     signed(CheckpointVote { sequence, id, state_root: Digest([3; 32]), replica: ReplicaId(replica) })
 }
 
@@ -222,8 +226,11 @@ pub fn data() -> Vec<Data> {
 pub fn messages() -> Vec<Message> {
     let prepare = vote(Phase::Prepare, 0);
     let echo = Prepare { vote: vote(Phase::Prepare, 2), header: header() };
-    let (view, replica) = (View(0), ReplicaId(0));
-    let (proposed, committed, stable_at) = (Sequence(9), Sequence(8), Sequence(4));
+    let view = View(0);
+    let replica = ReplicaId(0);
+    let proposed = Sequence(9);
+    let committed = Sequence(8);
+    let stable_at = Sequence(4);
     let rank = Rank { view, sequence: committed };
     let status = Status { view, rank, committed, stable: stable_at, sitting_out: true, replica };
     let reminder = Reminder {

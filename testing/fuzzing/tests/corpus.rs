@@ -42,10 +42,12 @@ fn try_out(name: &str) {
     for (_, input) in &inputs {
         run(target, input);
     }
-    let (mut random, begin) = (Random::new(1), Instant::now());
+    let mut random = Random::new(1);
+    let begin = Instant::now();
     let count = bent_inputs(target.pace);
     for _ in 0..count {
-        let (input, other) = (&random.pick(&inputs).1, &random.clone().pick(&inputs).1);
+        let input = &random.pick(&inputs).1;
+        let other = &random.clone().pick(&inputs).1;
         let input = mutated(&mut random, input, other, target.longest);
         run(target, &input);
     }

@@ -151,7 +151,8 @@ fn maximum_values_in_every_field_cause_no_overflow() {
         }
     }
     let mut committee = samples::committee();
-    (committee.parameters.checkpoint_interval, committee.parameters.checkpoint_bytes) = (u64::MAX, u64::MAX);
+    committee.parameters.checkpoint_interval = u64::MAX;
+    committee.parameters.checkpoint_bytes = u64::MAX;
     assert!(committee.leader(outvote_types::View(u64::MAX)).is_some());
     assert!(!committee.parameters.is_checkpoint(outvote_types::Sequence(u64::MAX - 1), 0));
 }
@@ -164,7 +165,8 @@ fn a_merkle_path_with_any_index_and_count_gives_one_root_or_none() {
     for _ in 0..20_000 {
         let siblings = (0..random.below(34)).map(|at| Digest([at as u8; 32])).collect();
         let Some(siblings) = BoundedVec::new(siblings) else { continue };
-        let (index, count) = (*random.pick(&edges), *random.pick(&edges));
+        let index = *random.pick(&edges);
+        let count = *random.pick(&edges);
         let path = Path { index, count, siblings };
         let root = path.root_from(Digest::ZERO);
         assert!(root.is_none() || index < count, "a place beyond the leaves proves nothing");

@@ -70,7 +70,8 @@ fn a_short_run_measures_real_processes_and_reports_every_field() {
 
 #[test]
 fn federated_mode_defaults_to_three_replicas() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports().to_string();
     let options = ["--mode", "federated", "--clients", "4", "--seconds", "1", "--port", &port];
     let report = stage.json(&[&["bench"], &options[..]].concat());
     assert_eq!((report["n"].as_u64(), &report["mode"]), (Some(3), &"federated".into()));
@@ -79,7 +80,8 @@ fn federated_mode_defaults_to_three_replicas() {
 
 #[test]
 fn callers_that_share_a_client_are_batched_automatically() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports().to_string();
     // A constant rate keeps this test cheap. Latency covers every scheduled operation, however late
     // it commits, so the result does not depend on the machine's speed.
     let load = ["--signatures", "automatic", "--clients", "32", "--connections", "2", "--rate", "200"];
@@ -93,7 +95,8 @@ fn callers_that_share_a_client_are_batched_automatically() {
 
 #[test]
 fn readers_are_measured_while_others_write() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports().to_string();
     let options = ["--readers", "16", "--clients", "1", "--seconds", "2", "--warm-up", "0", "--port", &port];
     let report = stage.json(&[&["bench"], &options[..]].concat());
     assert_eq!((&report["call"], &report["writers"]), (&"read_latest".into(), &1.into()));
@@ -103,7 +106,8 @@ fn readers_are_measured_while_others_write() {
 
 #[test]
 fn failover_is_measured_by_killing_the_leader() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports().to_string();
     let options = ["--mode", "federated", "--kill-leader", "1", "--port", &port];
     let report = stage.json(&[&["bench"], &options[..]].concat());
     assert!(is_positive(&report["failover_ms"]) && report["needless_changes"].is_u64(), "{report}");
@@ -154,7 +158,8 @@ fn an_impossible_measurement_is_a_usage_error() {
 // Faults: F-O09
 #[test]
 fn a_taken_port_is_reported_without_waiting_for_replicas() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports();
     let _held = TcpListener::bind((Ipv4Addr::LOCALHOST, port + 2)).unwrap();
     let done = stage.run(&["bench", "--seconds", "1", "--port", &port.to_string()]);
     assert!(done.code == 1 && done.err.contains(&format!("port {} is already in use", port + 2)), "{done:?}");
@@ -162,7 +167,8 @@ fn a_taken_port_is_reported_without_waiting_for_replicas() {
 
 #[test]
 fn a_stopped_run_leaves_no_directory_and_no_replica_behind() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports();
     let folder = stage.path("temporary");
     fs::create_dir(&folder).unwrap();
     let mut command = stage.command(&["bench", "--warm-up", "600", "--port", &port.to_string()]);
@@ -181,7 +187,8 @@ fn a_stopped_run_leaves_no_directory_and_no_replica_behind() {
 
 #[test]
 fn a_cpu_share_puts_each_replica_in_a_cgroup_or_reports_that_it_cannot() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports().to_string();
     let options = ["bench", "--share", "70", "--clients", "1", "--warm-up", "600", "--port", &port];
     if ControlGroup::share("probe", 70).is_err() {
         let done = stage.run(&options);
@@ -190,7 +197,8 @@ fn a_cpu_share_puts_each_replica_in_a_cgroup_or_reports_that_it_cannot() {
     }
     let mut bench = Running::of(stage.command(&options), &stage, ".");
     bench.says(&["warming up"]);
-    let (root, pid) = (Path::new("/sys/fs/cgroup"), bench.child.id());
+    let root = Path::new("/sys/fs/cgroup");
+    let pid = bench.child.id();
     let (root, bound) = match root.join("cgroup.controllers").exists() {
         true => (root.to_owned(), "cpu.max"),
         false => (root.join("cpu"), "cpu.cfs_quota_us"),

@@ -38,7 +38,8 @@ pub fn explore<M: Fn() + Send + Sync + 'static>(model: M) {
         Runner::new(replay, config()).run(model);
         return;
     }
-    let (count, seed) = (number(COUNT_VARIABLE).unwrap_or(COUNT), number(SEED_VARIABLE).unwrap_or(0) as u64);
+    let count = number(COUNT_VARIABLE).unwrap_or(COUNT);
+    let seed = number(SEED_VARIABLE).unwrap_or(0) as u64;
     let model = Arc::new(model);
     let drawn = RandomScheduler::new_from_seed(seed, count.div_ceil(2));
     let preferring = PctScheduler::new_from_seed(seed, DEPTH, count / 2);
@@ -62,7 +63,8 @@ fn run<M: Fn() + Send + Sync + 'static>(
     model: &Arc<M>,
     tried: &Arc<AtomicUsize>,
 ) -> Option<Failure> {
-    let (model, tried) = (Arc::clone(model), Arc::clone(tried));
+    let model = Arc::clone(model);
+    let tried = Arc::clone(tried);
     let one = move || {
         tried.fetch_add(1, Ordering::Relaxed);
         model();

@@ -31,7 +31,8 @@ fn client_slots_are_never_exceeded_and_are_all_released() {
         let admission = Arc::new(Admission::new(&limits));
         let taken = [0, 1].map(|_| Arc::new(AtomicUsize::new(0)));
         let clients = [0, 0, 1].map(|host: u8| {
-            let (admission, taken) = (Arc::clone(&admission), Arc::clone(&taken[usize::from(host)]));
+            let admission = Arc::clone(&admission);
+            let taken = Arc::clone(&taken[usize::from(host)]);
             sync::thread::spawn(move || {
                 for _ in 0..2 {
                     let Some(place) = admission.client(from(host)) else { continue };

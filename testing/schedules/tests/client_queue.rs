@@ -40,7 +40,8 @@ fn stream(frames: &ClientQueue, all: &Arc<AtomicUsize>, resumed: &Receiver<()>) 
 
 /// Mimics a connection's writer.
 async fn write(mut drain: QueueReceiver, resume: Sender<()>) -> usize {
-    let (mut taken, mut frames) = (0, Vec::with_capacity(FRAMES_PER_WRITE));
+    let mut taken = 0;
+    let mut frames = Vec::with_capacity(FRAMES_PER_WRITE);
     while drain.frames.recv_many(&mut frames, FRAMES_PER_WRITE).await > 0 {
         taken += frames.len();
         frames.clear();
@@ -61,7 +62,8 @@ fn a_paused_stream_resumes_when_its_queue_is_short_despite_other_writers() {
         let (resume, resumed) = channel();
         let writer = future::spawn(write(drain, resume));
         let streaming = {
-            let (frames, all) = (outgoing.second_handle(), Arc::clone(&all));
+            let frames = outgoing.second_handle();
+            let all = Arc::clone(&all);
             sync::thread::spawn(move || stream(&frames, &all, &resumed))
         };
         // Mimic the dispatcher, which sends results to the same client. They can be large too.

@@ -18,10 +18,12 @@ const BLOCKS: usize = 4;
 #[test]
 fn no_block_is_missed_when_notifications_are_coalesced() {
     explore(|| {
-        let (new_blocks, archived) = (NewBlockSignal::default(), Arc::new(AtomicUsize::new(0)));
+        let new_blocks = NewBlockSignal::default();
+        let archived = Arc::new(AtomicUsize::new(0));
         let (word, words) = channel();
         let dispatcher = {
-            let (new_blocks, archived) = (new_blocks.clone(), Arc::clone(&archived));
+            let new_blocks = new_blocks.clone();
+            let archived = Arc::clone(&archived);
             sync::thread::spawn(move || {
                 for _ in 0..BLOCKS {
                     archived.fetch_add(1, Ordering::SeqCst);

@@ -36,7 +36,8 @@ fn senders(outbox: &Arc<Outbox>) -> Vec<sync::thread::JoinHandle<()>> {
 
 /// Takes batches until it has `count` frames, and returns them in order.
 async fn take(outbox: &Outbox, count: usize) -> Vec<(u8, u8)> {
-    let (mut batch, mut taken) = (Vec::new(), Vec::new());
+    let mut batch = Vec::new();
+    let mut taken = Vec::new();
     while taken.len() < count {
         outbox.take(BATCH_BYTES, &mut batch).await;
         assert!((1..=2).contains(&batch.len()), "a batch is about as long as was asked for");

@@ -52,7 +52,8 @@ async fn read(credit: &SignatureCredit, workers: &Workers) -> usize {
 #[test]
 fn valid_signatures_earn_credit_for_the_next_ones() {
     explore(|| {
-        let (supervisor, credit) = (Supervisor::default(), SignatureCredit::none());
+        let supervisor = Supervisor::default();
+        let credit = SignatureCredit::none();
         let workers = Workers::start(&FakeScheme::shared(), 2, &supervisor).unwrap();
         let all = future::block_on(read(&credit, &workers));
         assert_eq!(all, REQUESTS.iter().sum());

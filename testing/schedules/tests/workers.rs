@@ -33,7 +33,8 @@ fn every_job_is_verified_once_and_no_thread_exits_before_shutdown() {
         let workers = Workers::start(&FakeScheme::shared(), 2, &supervisor).unwrap();
         let (told, verdicts) = channel();
         let submitters = [0, 1].map(|kind| {
-            let (workers, told) = (workers.clone(), told.clone());
+            let workers = workers.clone();
+            let told = told.clone();
             sync::thread::spawn(move || {
                 for (index, goods) in JOBS.iter().enumerate().filter(|(index, _)| index % 2 == kind) {
                     let told = told.clone();
@@ -68,7 +69,8 @@ fn a_shutdown_at_any_moment_stops_every_thread_and_keeps_no_job() {
         let workers = Workers::start(&FakeScheme::shared(), 3, &supervisor).unwrap();
         let verified = Arc::new(AtomicUsize::new(0));
         let submitter = {
-            let (workers, verified) = (workers.clone(), Arc::clone(&verified));
+            let workers = workers.clone();
+            let verified = Arc::clone(&verified);
             sync::thread::spawn(move || {
                 for _ in 0..2 {
                     let verified = Arc::clone(&verified);

@@ -8,7 +8,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for (setup, number) in SETUPS.iter().zip(1..) {
         let began = Instant::now();
         let found = search(*setup, None)?;
-        let (states, seconds) = (found.states, began.elapsed().as_secs_f64());
+        let states = found.states;
+        let seconds = began.elapsed().as_secs_f64();
         println!("{number:2}/{} {:32} {states:10} states {seconds:6.1} s", SETUPS.len(), setup.name);
         if let Some(failure) = found.failure {
             return Err(format!("{}: {failure:?}", setup.name).into());

@@ -22,7 +22,8 @@ impl Application for TestApplication {
             return Answer::refused("no", "it was told to refuse this");
         }
         if context.is_scheduler() {
-            let (due, Context { time, sequence, position, .. }) = (operation.escape_ascii(), context);
+            let due = operation.escape_ascii();
+            let Context { time, sequence, position, .. } = context;
             let line = format!("{due} {} {} {position}\n", time.0, sequence.0);
             state.put(b"fired", &[state.get(b"fired").unwrap_or_default(), line.into_bytes()].concat());
             return Answer::done(Vec::new());
@@ -77,7 +78,8 @@ fn cell(number: u64, room: &mut [u8; 7]) -> &[u8] {
         room[5] = digit(number);
         return &room[..6];
     }
-    (room[5], room[6]) = (digit(number / 10), digit(number));
+    room[5] = digit(number / 10);
+    room[6] = digit(number);
     room
 }
 

@@ -65,7 +65,9 @@ impl World {
     /// Clears a disk's faults. A process whose flush is stuck is killed, as its watchdog would do.
     pub(crate) fn repair_disk(&mut self, id: ReplicaId) {
         let machine = &mut self.machines[id.index()];
-        (machine.flush_fails, machine.is_full, machine.is_unreadable) = (None, false, false);
+        machine.flush_fails = None;
+        machine.is_full = false;
+        machine.is_unreadable = false;
         if std::mem::take(&mut machine.is_stuck) {
             self.crash(id);
         }

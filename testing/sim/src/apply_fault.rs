@@ -105,7 +105,8 @@ impl World {
 
     /// Cuts a replica's power.
     pub fn crash(&mut self, id: ReplicaId) {
-        let (torn, scattered) = (self.plan.torn_writes, self.plan.scattered_writes);
+        let torn = self.plan.torn_writes;
+        let scattered = self.plan.scattered_writes;
         if self.machines[id.index()].replica.is_none() {
             return;
         }

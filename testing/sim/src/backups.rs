@@ -30,7 +30,8 @@ impl World {
         let ledger = machine.ledger.as_mut()?;
         let base =
             ledger.backup_base().map_err(|error| self.checkers.on_failure(machine.id, &error)).ok()??;
-        let (archive, executed) = (ledger.archive().clone(), ledger.state_digest()?);
+        let archive = ledger.archive().clone();
+        let executed = ledger.state_digest()?;
         Some(Capture { machine: index, incarnation: machine.incarnation, base, archive, executed })
     }
 
@@ -87,7 +88,9 @@ impl World {
         state: &CheckpointState,
         to: &mut MemoryBackend,
     ) -> Result<(), SnapshotError> {
-        let (header, sequence, state_root) = (state.header().clone(), state.sequence(), state.state_root());
+        let header = state.header().clone();
+        let sequence = state.sequence();
+        let state_root = state.state_root();
         let record = HandoverRecord {
             committee: self.committee.clone(),
             checkpoint: CheckpointCertificate {

@@ -28,7 +28,8 @@ impl World {
     /// Corrupts sectors within the limit, using `number` as the seed. Returns false if it finds
     /// none.
     pub(crate) fn rot(&mut self, id: ReplicaId, number: u64) -> bool {
-        let (machine, mut random) = (&self.machines[id.index()], Random::new(number));
+        let machine = &self.machines[id.index()];
+        let mut random = Random::new(number);
         let is_unbounded = self.plan.beyond_bound || self.plan.lies(id);
         let count = if is_unbounded { *random.pick(&BURSTS) } else { 1 };
         let mut drawn = (0..DRAWS).filter_map(|_| machine.disk.corrupted(&mut random, count));

@@ -29,7 +29,8 @@ pub struct Options {
 
 impl Default for Options {
     fn default() -> Self {
-        let (mode, jobs) = (Mode::default(), cores());
+        let mode = Mode::default();
+        let jobs = cores();
         Self { seeds: 100, time: None, mode, first_seed: 0, trust: None, replicas: None, jobs }
     }
 }

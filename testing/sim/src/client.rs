@@ -93,7 +93,9 @@ impl Client {
 
     /// Switches to a new committee, and discards the old one's replies to pending requests.
     pub(crate) fn follow(&mut self, committee: &Committee, quorum: Quorum) {
-        (self.committee, self.replicas, self.quorum) = (committee.clone(), committee.domain(), quorum);
+        self.committee = committee.clone();
+        self.replicas = committee.domain();
+        self.quorum = quorum;
         self.pending.values_mut().for_each(|pending| pending.words.clear());
     }
 

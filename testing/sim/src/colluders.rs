@@ -78,7 +78,8 @@ fn plan(seed: u64, replicas: usize, random: &mut Random) -> Plan {
     // Kill some leaders, so that forks occur both within one view and across views.
     for _ in 0..random.below(4) {
         let step = Step::Sends(*random.pick(&[Kind::Propose, Kind::Commit, Kind::NewView]));
-        let (is_done, down_us) = (random.chance(500_000), random.between(10_000, 500_000));
+        let is_done = random.chance(500_000);
+        let down_us = random.between(10_000, 500_000);
         let trap = Trap { leader_only: true, step, is_done, down_us };
         plan.faults.push((START_US + random.between(10_000, PARTITIONED_US / 2), Fault::Trap(trap)));
     }

@@ -255,8 +255,10 @@ impl Coverage {
     /// Returns the count of each (kind, state, fault) combination that occurred.
     pub fn triples(&self) -> impl Iterator<Item = (&'static str, &'static str, &'static str, u64)> {
         self.counts.iter().enumerate().filter(|(_, count)| **count > 0).map(|(cell, count)| {
-            let (row, fault) = (cell / FAULTS.len(), cell % FAULTS.len());
-            let (kind, state) = (row / State::ALL.len(), row % State::ALL.len());
+            let row = cell / FAULTS.len();
+            let fault = cell % FAULTS.len();
+            let kind = row / State::ALL.len();
+            let state = row % State::ALL.len();
             (Kind::ALL[kind].name(), State::ALL[state].name(), FAULTS[fault], *count)
         })
     }

@@ -144,7 +144,8 @@ impl Disk {
     /// Completes the flush, and returns the ID of the last write that is now durable.
     pub fn end_flush(&mut self) -> Option<WriteId> {
         let (ticket, _) = self.waiting.get(self.flushing.checked_sub(1)?)?;
-        let (ticket, records) = (*ticket, self.take_flush());
+        let ticket = *ticket;
+        let records = self.take_flush();
         if let Some(astray) = self.next_write.take() {
             self.write_misdirected(&records, astray);
         } else {
@@ -185,7 +186,8 @@ impl Disk {
             // The write fails, unless power is lost just after it.
             let _ = write(&mut self.log, &under_way);
         }
-        let (mut files, mut has_gap) = (self.log.disk().clone(), false);
+        let mut files = self.log.disk().clone();
+        let mut has_gap = false;
         files.clear_faults();
         files.crash_with(|piece| {
             let is_present = random.chance(SURVIVING_PPM);
@@ -197,7 +199,8 @@ impl Disk {
 
     /// Replaces the log with a reopened one, keeping the record of injected faults.
     fn replace(&mut self, opened: Self) {
-        let (rotted, broken) = (std::mem::take(&mut self.rotted), std::mem::take(&mut self.broken));
+        let rotted = std::mem::take(&mut self.rotted);
+        let broken = std::mem::take(&mut self.broken);
         *self = Self { rotted, broken, next_write: self.next_write, ..opened };
     }
 

@@ -131,7 +131,8 @@ impl EventQueue {
 
     /// Removes the events for which `keep` returns false.
     pub(crate) fn retain(&mut self, keep: impl Fn(&SimEvent) -> bool) {
-        let (waiting, free) = (&mut self.waiting, &mut self.free);
+        let waiting = &mut self.waiting;
+        let free = &mut self.free;
         let mut stays = |key: u128| {
             let sim_event = &mut waiting[place(key)];
             let stays = sim_event.as_ref().is_some_and(&keep);

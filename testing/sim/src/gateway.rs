@@ -24,7 +24,8 @@ impl World {
     pub fn add_session(&mut self, requests: u64) -> Option<usize> {
         let actor = 2_000 + self.sessions.len() as u64;
         let keys = keys::session(self.plan.seed, actor, self.plan.real_signatures);
-        let (window, think_us) = (self.plan.window, self.plan.think_us);
+        let window = self.plan.window;
+        let think_us = self.plan.think_us;
         let session = SessionClient::new(keys, &self.committee, actor, requests, window, think_us)?;
         self.sessions.push(session);
         self.session_wakes.push(None);
@@ -169,7 +170,8 @@ impl World {
             }
             ToReplica::Query { id, min_sequence, query } => {
                 let caller = QuerySender::Query { client, id, query: Digest::of(&query) };
-                let (query, whom) = (query.into_inner(), Some(client as u64));
+                let query = query.into_inner();
+                let whom = Some(client as u64);
                 self.queue_ledger_input(
                     to,
                     Input::Query {
@@ -185,7 +187,8 @@ impl World {
                 // R9: this is the only report that sessions request, and they read only these
                 // fields.
                 let Some(replica) = &machine.replica else { return };
-                let (locked, may_vote) = (replica.locked(), !replica.status().observer);
+                let locked = replica.locked();
+                let may_vote = !replica.status().observer;
                 let signed =
                     machine.word.sign_status(StatusStatement { locked, may_vote, ..Default::default() });
                 let json =

@@ -9,7 +9,8 @@ impl Machine {
     #[must_use]
     pub fn describe_state(&self) -> String {
         let executed = self.executor().map(Executor::executed);
-        let (waiting, is_fetching) = (self.inputs.len(), self.is_fetching());
+        let waiting = self.inputs.len();
+        let is_fetching = self.is_fetching();
         format!("(state {executed:?}, {waiting} waiting, fetching {is_fetching}) ")
     }
 

@@ -34,7 +34,8 @@ impl TagScheme {
 }
 
 fn tag(key: &PublicKey, bytes: &[u8; 65]) -> Signature {
-    let (mut a, mut b) = (0x243f_6a88_85a3_08d3u64, 0x1319_8a2e_0370_7344u64);
+    let mut a = 0x243f_6a88_85a3_08d3u64;
+    let mut b = 0x1319_8a2e_0370_7344u64;
     // `for_each` is faster than `for` here, which would check at each word which half of the chain
     // it is in.
     little_endian(&key.0).chain(little_endian(bytes)).for_each(|word| {

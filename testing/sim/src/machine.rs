@@ -291,7 +291,8 @@ impl Machine {
         let mut config = ExecutorConfig::new(&self.committee);
         config.execute_twice = false;
         config.restarts_at_checkpoint = self.gives_up_blocks;
-        let (pending, store) = (backend.pending_blocks(), backend.archive_store());
+        let pending = backend.pending_blocks();
+        let store = backend.archive_store();
         let memo = self.memo.clone();
         let application: Box<dyn Application> = match self.edition {
             Some(edition) => Box::new(edition),
@@ -312,8 +313,11 @@ impl Machine {
     /// Power loss.
     pub fn crash(&mut self, random: &mut crate::random::Random, torn: bool, scattered: bool) {
         self.replica = None;
-        (self.inbox, self.ended, self.retention) = (None, None, RetentionHold::default());
-        (self.ledger, self.ledger_wakes_at) = (None, None);
+        self.inbox = None;
+        self.ended = None;
+        self.retention = RetentionHold::default();
+        self.ledger = None;
+        self.ledger_wakes_at = None;
         self.inputs.clear();
         self.admission = Admission::new(Policy::default());
         self.space = Space::Enough;

@@ -94,7 +94,9 @@ impl Run {
             Mode::TrustedLiar => trusted_liar::simulate(self.seed, keep_text),
             _ => run_plan(self.plan(), keep_text),
         };
-        (outcome.trust, outcome.mode, outcome.reduction) = (self.trust, self.mode, self.reduction.clone());
+        outcome.trust = self.trust;
+        outcome.mode = self.mode;
+        outcome.reduction = self.reduction.clone();
         outcome
     }
 
@@ -219,7 +221,8 @@ pub fn run(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
 /// Runs one plan: the faults, the healing, and the wait for all work to be done.
 #[must_use]
 pub fn run_plan(plan: Plan, keep_text: bool) -> Outcome {
-    let (seed, replicas) = (plan.seed, plan.replicas);
+    let seed = plan.seed;
+    let replicas = plan.replicas;
     let mut world = None;
     let result = caught(|| {
         let world = world.insert(World::new(plan));

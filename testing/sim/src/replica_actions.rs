@@ -39,7 +39,8 @@ impl World {
 
     fn take_step(&mut self, at: ReplicaId, event: Event) {
         let machine = &mut self.machines[at.index()];
-        let (now, wall) = (machine.monotonic(self.now_us), machine.wall(self.now_us));
+        let now = machine.monotonic(self.now_us);
+        let wall = machine.wall(self.now_us);
         let Some(replica) = &mut machine.replica else { return };
         let actions = replica.step_into(now, wall, event, std::mem::take(&mut self.spare));
         // A third of all frames change nothing, so the checks and the timer update can be skipped.

@@ -35,7 +35,8 @@ impl World {
         if machine.replica.is_none() {
             return;
         }
-        let (session, nonce) = (request.body.session, request.body.nonce);
+        let session = request.body.session;
+        let nonce = request.body.nonce;
         if let Some(block) = machine.executed_in(&session, nonce) {
             self.answer_again(to, session, nonce, &block);
         } else if let Some(request) = machine.admit(request) {

@@ -148,7 +148,8 @@ impl Shrinker {
         let outcome = run.simulate(false);
         let is_same = outcome.failure() == Some(self.failure);
         if is_same {
-            (self.best, self.outcome) = (run, outcome);
+            self.best = run;
+            self.outcome = outcome;
         }
         is_same
     }

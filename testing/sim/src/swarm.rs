@@ -88,7 +88,8 @@ impl Plan {
         let idle = self.liars.iter_mut().find(|(_, behaviour)| *behaviour == Behaviour::Honest);
         let Some((_, behaviour)) = idle.filter(|_| random.chance(500_000)) else { return };
         *behaviour = Behaviour::Omit;
-        let (absent, at) = (self.any_honest_replica(&mut random), self.moment(&mut random));
+        let absent = self.any_honest_replica(&mut random);
+        let at = self.moment(&mut random);
         let until = at + random.between(500_000, 8_000_000);
         self.both(at, Fault::Crash(absent), until, Fault::Restart(absent));
     }
@@ -143,9 +144,11 @@ fn swizzle_clog(plan: &mut Plan, random: &mut Random) {
     let middle = begin + random.between(50_000, 1_500_000);
     let end = middle + random.between(50_000, 3_000_000);
     for _ in 0..random.between(1, plan.replicas as u64 * 2) {
-        let (from, to) = (plan.any_replica(random), plan.any_replica(random));
+        let from = plan.any_replica(random);
+        let to = plan.any_replica(random);
         if from != to {
-            let (at, until) = (random.between(begin, middle), random.between(middle, end));
+            let at = random.between(begin, middle);
+            let until = random.between(middle, end);
             plan.both(at, Fault::Clog(from, to), until, Fault::Unclog(from, to));
         }
     }
@@ -184,8 +187,10 @@ fn asynchronous_state_transfer(plan: &mut Plan, random: &mut Random) {
     plan.both(away_us, Fault::Crash(absent), back_us, Fault::Restart(absent));
     plan.faults.push((back_us, Fault::Mood(asynchronous_network(random))));
     plan.heal_us = plan.heal_us.max(back_us + random.between(5_000_000, 40_000_000));
-    (plan.gives_up_blocks, plan.parameters.checkpoint_interval) = (true, 4);
-    (plan.tunables.batch_count_max, plan.tunables.batch_growth) = (1, 1);
+    plan.gives_up_blocks = true;
+    plan.parameters.checkpoint_interval = 4;
+    plan.tunables.batch_count_max = 1;
+    plan.tunables.batch_growth = 1;
 }
 
 fn blip(plan: &mut Plan, random: &mut Random) {
@@ -256,14 +261,16 @@ const fn scattered_writes(plan: &mut Plan, _: &mut Random) {
 
 fn failing_flushes(plan: &mut Plan, random: &mut Random) {
     for _ in 0..random.between(1, 3) {
-        let (at, id) = (plan.moment(random), plan.any_replica(random));
+        let at = plan.moment(random);
+        let id = plan.any_replica(random);
         plan.faults.push((at, Fault::FlushFails(id, random.between(10_000, 1_000_000))));
     }
 }
 
 /// One disk is full, or all are.
 fn full_disks(plan: &mut Plan, random: &mut Random) {
-    let (at, first) = (plan.moment(random), plan.any_replica(random));
+    let at = plan.moment(random);
+    let first = plan.any_replica(random);
     let until = at + random.between(100_000, 3_000_000);
     let count = if random.chance(200_000) { plan.replicas as u64 } else { 1 };
     for step in 0..count {
@@ -281,7 +288,8 @@ fn full_disks(plan: &mut Plan, random: &mut Random) {
 
 /// Makes a flush hang. The process is killed after a while, or when the faults are repaired.
 fn stuck_disk(plan: &mut Plan, random: &mut Random) {
-    let (at, id) = (plan.moment(random), plan.any_replica(random));
+    let at = plan.moment(random);
+    let id = plan.any_replica(random);
     plan.faults.push((at, Fault::Disk(id, STUCK_US)));
     if random.chance(500_000) {
         let until = at + random.between(100_000, 2_000_000);
@@ -291,7 +299,8 @@ fn stuck_disk(plan: &mut Plan, random: &mut Random) {
 }
 
 fn unreadable(plan: &mut Plan, random: &mut Random) {
-    let (at, id) = (plan.moment(random), plan.any_replica(random));
+    let at = plan.moment(random);
+    let id = plan.any_replica(random);
     plan.both(at, Fault::Unreadable(id), at + random.between(200_000, 4_000_000), Fault::Readable(id));
 }
 
@@ -312,7 +321,8 @@ fn rot(plan: &mut Plan, random: &mut Random) {
 }
 
 fn lost_state(plan: &mut Plan, random: &mut Random) {
-    let (at, id) = (plan.moment(random), plan.any_replica(random));
+    let at = plan.moment(random);
+    let id = plan.any_replica(random);
     plan.both(at, Fault::LoseState(id), at + random.between(1_000, 500_000), Fault::Restart(id));
 }
 
@@ -377,7 +387,8 @@ fn long_absence(plan: &mut Plan, random: &mut Random) {
     plan.heal_us = plan.heal_us.max(back_us + random.between(10_000, 1_000_000));
     plan.parameters.checkpoint_interval = *random.pick(&[4, 8, 64, 1_024]);
     plan.tunables.in_flight_max = *random.pick(&[8, 64, 256]);
-    (plan.tunables.batch_count_max, plan.tunables.batch_growth) = (1, 1);
+    plan.tunables.batch_count_max = 1;
+    plan.tunables.batch_growth = 1;
     plan.window = 64;
     plan.requests_per_client = plan.requests_per_client.max(plan.window);
 }

@@ -56,8 +56,8 @@ pub(crate) fn simulate(seed: u64, keep_text: bool) -> Outcome {
     let end_us = START_US + TIMEOUT_US;
     while !is_forked(&world) && world.now_us < end_us && world.step() {}
     let is_forked = is_forked(&world);
-    (outcome.committed_ops, outcome.blocks) =
-        (world.checkers.committed_operations(), world.checkers.height());
+    outcome.committed_ops = world.checkers.committed_operations();
+    outcome.blocks = world.checkers.height();
     world.run_for(AFTER_US);
     // One liar exceeds this mode's tolerance, so only the check for false accusations still
     // applies.

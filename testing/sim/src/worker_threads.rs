@@ -79,7 +79,8 @@ pub(crate) fn in_order<T: Send>(
     std::thread::scope(|scope| {
         let (sender, receiver) = channel();
         for _ in 0..jobs {
-            let (sender, pool) = (sender.clone(), &pool);
+            let sender = sender.clone();
+            let pool = &pool;
             scope.spawn(move || pool.run(&sender));
         }
         drop(sender);

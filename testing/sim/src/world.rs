@@ -166,7 +166,8 @@ impl World {
     pub fn add_client(&mut self, requests: u64) -> usize {
         let actor = 1_000 + self.clients.len() as u64;
         let scheme = keys::scheme(self.plan.seed, actor, self.plan.real_signatures);
-        let (window, think_us) = (self.plan.window, self.plan.think_us);
+        let window = self.plan.window;
+        let think_us = self.plan.think_us;
         let client = Client::new(scheme, &self.committee, self.quorum, requests, window, think_us);
         self.clients.push(client);
         self.client_wakes.push(None);

@@ -83,14 +83,17 @@ impl ChatLoad {
         for (_, member) in &people[1..] {
             must(first, ChatOperation::Invite { room: CLUB.into(), member: member.public_key() }).await?;
         }
-        let (owner, last) = (Arc::clone(owner), last.public_key());
-        let (record, chat_history) =
-            (Arc::new(HistoryRecorder::begin()), Arc::<Mutex<ChatHistory>>::default());
+        let owner = Arc::clone(owner);
+        let last = last.public_key();
+        let record = Arc::new(HistoryRecorder::begin());
+        let chat_history = Arc::<Mutex<ChatHistory>>::default();
         let mut clients = Clients::default();
         let schedules = clients.schedules(people.len(), plan.rate)?;
         for (number, ((client, _), schedule)) in (0..PEOPLE).zip(people.into_iter().zip(schedules)) {
-            let (record, chat_history) = (Arc::clone(&record), Arc::clone(&chat_history));
-            let (person, mut turn) = (Arc::new(ChatUser { client, number, record, chat_history, last }), 0);
+            let record = Arc::clone(&record);
+            let chat_history = Arc::clone(&chat_history);
+            let person = Arc::new(ChatUser { client, number, record, chat_history, last });
+            let mut turn = 0;
             clients.add(schedule, 1, move |intended| {
                 turn += 1;
                 Arc::clone(&person).send_message(turn - 1, intended)
@@ -223,7 +226,8 @@ async fn history(
     loop {
         // To start before the first message, pass `u64::MAX`, which the chat wraps to 0.
         let after = Some((shown.len() as u64).wrapping_sub(1));
-        let (room, limit) = (room.to_string(), PAGE);
+        let room = room.to_string();
+        let limit = PAGE;
         let query = ChatQuestion::History { room, before: None, after, limit, reader: None };
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_micros();
         let asked = WallTime(u64::try_from(now).unwrap_or(u64::MAX));

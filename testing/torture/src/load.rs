@@ -108,7 +108,8 @@ impl Load {
     pub async fn begin(committee: &CommitteeFile, plan: LoadPlan) -> Result<Self, RoundError> {
         let client = connected(committee, plan.seed).await?;
         let sessions = open_sessions(&client, plan.clients).await?;
-        let (record, mut clients) = (Arc::new(HistoryRecorder::begin()), Clients::default());
+        let record = Arc::new(HistoryRecorder::begin());
+        let mut clients = Clients::default();
         let schedules = clients.schedules(plan.clients, plan.rate)?;
         for (number, ((client, _), schedule)) in (0u32..).zip(sessions.into_iter().zip(schedules)) {
             let seed = plan.seed.wrapping_mul(1_000_003).wrapping_add(u64::from(number));

@@ -117,7 +117,8 @@ impl Round {
     /// # Errors
     /// Fails if none completes within `timeout`.
     pub async fn wait_until_serving(&self, timeout: Duration) -> Result<Duration, RoundError> {
-        let (from, begun) = (self.record.now(), Instant::now());
+        let from = self.record.now();
+        let begun = Instant::now();
         while !self.record.serves_since(from) {
             if begun.elapsed() > timeout {
                 return Err(RoundError::failed(format!("no operation ends within {timeout:?}")));

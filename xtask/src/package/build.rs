@@ -34,7 +34,8 @@ pub(super) fn standard_library(release: &Release<'_>, target: Target) -> io::Res
 
 /// Builds the program, and returns its path.
 pub(super) fn program(release: &Release<'_>, target: Target) -> io::Result<PathBuf> {
-    let (options, triple) = (&release.options, target.triple());
+    let options = &release.options;
+    let triple = target.triple();
     let mut command = cargo(release.tree, &["rustc", "--locked", "--package", "outvote-cli"]);
     command.args(["--bin", "outvote", "--no-default-features"]);
     command.args(["--features", &options.features, "--profile", &options.profile, "--target", &triple]);
@@ -59,7 +60,8 @@ pub(super) fn program(release: &Release<'_>, target: Target) -> io::Result<PathB
 }
 
 fn link_statically(release: &Release<'_>, target: Target, command: &mut Command) -> io::Result<()> {
-    let (triple, compiler) = (target.triple(), target.gnu_tool("gcc"));
+    let triple = target.triple();
+    let compiler = target.gnu_tool("gcc");
     // Unlike RUSTFLAGS, this setting adds to the flags in .cargo/config.toml.
     command.args(["--config", &format!("target.{triple}.rustflags={STATIC_FLAGS}")]);
     command.args(["--config", &format!("target.{triple}.linker='{compiler}'")]);

@@ -12,7 +12,8 @@ use std::{fs, io};
 pub(super) fn build(release: &Release<'_>, target: Target, prefix: &Path) -> io::Result<()> {
     let root = release.work.join(target.name()).join("debian");
     recreate(&root)?;
-    let (usr, templates) = (root.join("usr"), release.tree.path("packaging/debian"));
+    let usr = root.join("usr");
+    let templates = release.tree.path("packaging/debian");
     output_of(Command::new("cp").arg("-R").args([prefix, &usr]))?;
     // Debian's zsh reads `site-functions` only below /usr/local.
     fs::rename(usr.join("share/zsh/site-functions"), usr.join("share/zsh/vendor-completions"))?;

@@ -15,7 +15,8 @@ pub(super) fn build(release: &Release<'_>, target: Target, prefix: &Path) -> io:
     let work = release.work.join(target.name()).join("image");
     recreate(&work)?;
     let context = work.join("context");
-    let (root, documents) = (context.join("root"), context.join("root/usr").join(DOCUMENTS));
+    let documents = context.join("root/usr").join(DOCUMENTS);
+    let root = context.join("root");
     fs::create_dir_all(context.join("data"))?;
     fs::create_dir_all(root.join("usr/bin"))?;
     fs::copy(prefix.join("bin/outvote"), root.join("usr/bin/outvote"))?;

@@ -74,10 +74,12 @@ fn crates(release: &Release<'_>, target: Target) -> io::Result<String> {
     let linked: BTreeSet<&str> = linked.lines().map(|line| line.trim_end_matches(" (*)")).collect();
     let metadata = run("metadata --locked --format-version 1 --all-features", &["--filter-platform"])?;
     let metadata: Value = serde_json::from_str(&metadata)?;
-    let (mut list, mut texts) = (String::new(), BTreeMap::<String, BTreeSet<String>>::new());
+    let mut list = String::new();
+    let mut texts = BTreeMap::<String, BTreeSet<String>>::new();
     for package in metadata["packages"].as_array().into_iter().flatten() {
         let field = |name: &str| package[name].as_str().unwrap_or_default();
-        let (name, version) = (field("name"), field("version"));
+        let name = field("name");
+        let version = field("version");
         // Cargo prints our own crates with their paths, so they do not match.
         if !linked.contains(format!("{name} v{version}").as_str()) {
             continue;

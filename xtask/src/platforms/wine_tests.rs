@@ -68,7 +68,9 @@ fn linux_program(tree: &Tree) -> Result<PathBuf, String> {
 /// Runs the tests of storage, transport and the library.
 pub(super) fn libraries(tree: &Tree) -> Result<Report, String> {
     let wine = Wine::install(tree)?;
-    let (mut out, mut errors, mut crashes) = (String::new(), String::new(), Vec::new());
+    let mut out = String::new();
+    let mut errors = String::new();
+    let mut crashes = Vec::new();
     for program in programs_in(&build(tree, "test", &format!("--no-run {MORE_TESTS}"))?) {
         let _ = writeln!(io::stderr(), "Running {} under Wine", program.name());
         let run = |arguments: &[&str]| {

@@ -71,7 +71,8 @@ impl<'a> Script<'a> {
                 continue;
             };
             // A step parameter selects the entry to update, while a variable matches all entries.
-            let (mut here, mut names) = (format!("taken@{moment}"), String::from("(unused true)"));
+            let mut here = format!("taken@{moment}");
+            let mut names = String::from("(unused true)");
             for (given, own) in set.parameters.iter().zip(&state.parameters) {
                 if given.starts_with('?') {
                     here += &format!(" (= {own} {given}@{moment})");

@@ -32,7 +32,8 @@ impl Term {
 
 /// Parses all top-level terms, each with its first line number. `;` starts a line comment.
 pub(crate) fn read(text: &str) -> Result<Vec<(usize, Term)>, String> {
-    let (mut terms, mut open) = (Vec::new(), Vec::<(usize, Vec<Term>)>::new());
+    let mut terms = Vec::new();
+    let mut open = Vec::<(usize, Vec<Term>)>::new();
     for (line, number) in text.lines().zip(1..) {
         let mut rest = line.trim_start();
         while !rest.is_empty() && !rest.starts_with(';') {

@@ -49,7 +49,8 @@ const TWIN: &str = "Twin";
 const MAY_START_TWINS: &[&str] = &["crates/engine/protocol/src/", "testing/sim/src/"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let (mut report, sources) = (Report::default(), production_sources(tree));
+    let mut report = Report::default();
+    let sources = production_sources(tree);
     for name in NO_STD {
         let library = format!("crates/engine/{name}/src/lib.rs");
         let is_declared = tree.read(&library).is_some_and(|text| is_no_std(&text));

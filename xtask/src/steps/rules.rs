@@ -21,7 +21,8 @@ const SCENARIOS: &str = "testing/scenarios.txt";
 const MIN_SCENARIOS: usize = 50;
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let (mut report, mut rule_set) = (Report::default(), RuleSet::default());
+    let mut report = Report::default();
+    let mut rule_set = RuleSet::default();
     for (path, minimum) in RULE_DOCUMENTS {
         let Some(text) = tree.read(path) else {
             return Report::one_failed(format!("{path} is missing"));
@@ -42,7 +43,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
         }
         rule_set.rules.extend(rules);
     }
-    let (code, tests) = (production_sources(tree), test_sources(tree));
+    let code = production_sources(tree);
+    let tests = test_sources(tree);
     let is_ignored = |path: &str| IGNORED_CITATIONS.iter().any(|folder| path.starts_with(folder));
     let (mentions, code): (Vec<_>, Vec<_>) = borrowed(&code).partition(|(path, _)| is_ignored(path));
     report.check(unknown(&rule_set, &cited_in(mentions)));

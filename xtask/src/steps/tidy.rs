@@ -14,7 +14,8 @@ const BUILT: &[&str] = &["Cargo.lock", "package-lock.json", "apps/chat/dist/", "
 const STANDALONE: &str = "examples/tiny-bft/";
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let (mut report, mut known_anchors) = (Report::default(), BTreeMap::new());
+    let mut report = Report::default();
+    let mut known_anchors = BTreeMap::new();
     for path in tree.files().iter().filter(|path| !BUILT.iter().any(|built| path.starts_with(built))) {
         // Skip binary files, such as images.
         let Some(text) = tree.read(path) else { continue };

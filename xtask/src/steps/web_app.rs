@@ -113,7 +113,8 @@ fn check_build_is_current(tree: &Tree) -> Result<Report, String> {
         npm(tree, &["run", "build", "--workspace", SOURCE, "--", "--emptyOutDir", "--outDir"]).arg(&folder),
         &failure_of("build"),
     )?;
-    let (before, after) = (contents(&tree.path(BUILT)), contents(&folder));
+    let before = contents(&tree.path(BUILT));
+    let after = contents(&folder);
     let names = before.keys().chain(after.keys());
     let mut stale: Vec<String> = names
         .filter(|name| match (before.get(*name), after.get(*name)) {

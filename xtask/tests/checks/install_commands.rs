@@ -55,7 +55,9 @@ fn mistake(tree: &Tree, file: &str, command: &str) -> Option<String> {
 
 #[test]
 fn every_install_command_builds_a_complete_program() {
-    let (tree, mut files_with_commands, mut mistakes) = (Tree::own(), Vec::new(), Vec::new());
+    let tree = Tree::own();
+    let mut files_with_commands = Vec::new();
+    let mut mistakes = Vec::new();
     for file in tree.files().iter().filter(|file| !SKIPPED.iter().any(|skipped| file.starts_with(skipped))) {
         for command in commands(&tree.read(file).unwrap_or_default()) {
             mistakes.extend(mistake(&tree, file, &command).map(|why| format!("{file}: {command}: {why}")));

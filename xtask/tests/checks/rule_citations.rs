@@ -60,7 +60,8 @@ fn a_rule_without_code_or_test_and_a_citation_without_a_rule_are_reported() {
 
 #[test]
 fn an_unknown_chat_rule_is_reported_with_the_chat_document() {
-    let (code, tests) = (cited_in([("c.rs", "// G1, G7\n")]), cited_in([("t.rs", "// G1\n")]));
+    let code = cited_in([("c.rs", "// G1, G7\n")]);
+    let tests = cited_in([("t.rs", "// G1\n")]);
     let problems = coverage(&read_rules("- **G1** A name is unique.\n"), &code, &tests);
     assert_eq!(problems, ["c.rs:1 cites G7, which docs/reference/chat.md does not have"]);
 }

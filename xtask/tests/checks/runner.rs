@@ -129,7 +129,8 @@ fn skipping_steps_runs_exactly_the_others() {
 #[test]
 fn the_checks_finish_and_report_only_after_cargo_test_has_finished() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (tree, marker) = (Tree::at(folder.path()), folder.path().join("marker"));
+    let tree = Tree::at(folder.path());
+    let marker = folder.path().join("marker");
     fs::write(&marker, "").expect("the marker");
     let mut out = Vec::new();
     std::thread::scope(|scope| {

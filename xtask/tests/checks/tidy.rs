@@ -149,7 +149,8 @@ fn a_comment_wraps_unless_it_is_a_table_or_one_long_word() {
     assert_eq!(problems("crates/x/src/a.rs", &format!("// {words}\n")).len(), 1);
     assert_eq!(problems("crates/x/tests/a_b.rs", &format!("    /// {words}\n")).len(), 1);
     let drawing = format!("/// ```text\n/// {words}\n/// ```\n");
-    let (table, long) = (format!("//! | {words} |\n"), format!("// {}\n", "w".repeat(120)));
+    let table = format!("//! | {words} |\n");
+    let long = format!("// {}\n", "w".repeat(120));
     for fine in [drawing, table, long, format!("// {}\n", &words[3..])] {
         assert_eq!(problems("crates/x/src/a.rs", &fine), Vec::<String>::new());
     }

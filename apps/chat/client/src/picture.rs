@@ -84,7 +84,9 @@ pub fn has_marker(bytes: &[u8], markers: &[&[u8]]) -> bool {
 }
 
 fn jpeg(bytes: &[u8]) -> Option<Stripped> {
-    let (mut rest, mut kept, mut orientation) = (bytes.strip_prefix(JPEG)?, JPEG.to_vec(), UPRIGHT);
+    let mut rest = bytes.strip_prefix(JPEG)?;
+    let mut kept = JPEG.to_vec();
+    let mut orientation = UPRIGHT;
     let mut embedded = None;
     loop {
         let (marker, length) = match *rest {
@@ -141,7 +143,9 @@ fn jpeg(bytes: &[u8]) -> Option<Stripped> {
 }
 
 fn png(bytes: &[u8]) -> Option<Stripped> {
-    let (mut rest, mut kept, mut orientation) = (bytes.strip_prefix(PNG)?, PNG.to_vec(), UPRIGHT);
+    let mut rest = bytes.strip_prefix(PNG)?;
+    let mut kept = PNG.to_vec();
+    let mut orientation = UPRIGHT;
     let mut embedded = None;
     loop {
         // A chunk consists of length, type, data and checksum.
@@ -152,7 +156,8 @@ fn png(bytes: &[u8]) -> Option<Stripped> {
         if kind == b"eXIf" {
             orientation = orientation_in(&chunk[8..8 + length]).unwrap_or(UPRIGHT);
             if let Some(notes) = exif_with_orientation(orientation) {
-                let (length, checked) = (u32::try_from(notes.len()).ok()?, [kind, &notes].concat());
+                let length = u32::try_from(notes.len()).ok()?;
+                let checked = [kind, &notes].concat();
                 kept.extend(
                     [&length.to_be_bytes(), &checked[..], &crc32fast::hash(&checked).to_be_bytes()].concat(),
                 );
@@ -172,7 +177,9 @@ fn webp(bytes: &[u8]) -> Option<Stripped> {
     // A chunk consists of type, length, data, and a padding byte if the length is odd.
     let length_of = |chunk: &[u8]| usize::try_from(u32::from_le_bytes(*chunk.get(4..)?.first_chunk()?)).ok();
     let all = bytes.get(8..)?.get(..length_of(bytes)?).filter(|_| bytes.starts_with(b"RIFF"))?;
-    let (mut rest, mut kept, mut orientation) = (all.strip_prefix(b"WEBP")?, bytes[..12].to_vec(), UPRIGHT);
+    let mut rest = all.strip_prefix(b"WEBP")?;
+    let mut kept = bytes[..12].to_vec();
+    let mut orientation = UPRIGHT;
     while !rest.is_empty() {
         let chunk;
         (chunk, rest) =
@@ -199,8 +206,8 @@ fn webp(bytes: &[u8]) -> Option<Stripped> {
 fn orientation_in(notes: &[u8]) -> Option<u8> {
     let notes = notes.strip_prefix(EXIF).unwrap_or(notes);
     let number = |at: usize, length: usize| {
-        let (bytes, add) =
-            (notes.get(at..)?.get(..length)?.iter(), |sum: usize, byte: &u8| sum << 8 | usize::from(*byte));
+        let bytes = notes.get(at..)?.get(..length)?.iter();
+        let add = |sum: usize, byte: &u8| sum << 8 | usize::from(*byte);
         Some(if notes.starts_with(b"II") { bytes.rev().fold(0, add) } else { bytes.fold(0, add) })
     };
     // The directory has a count followed by 12-byte fields: tag, type, count and value.

@@ -69,7 +69,8 @@ impl Collector {
                 Subject::NextNonce(_) if handle.is_private() => gateway.member_client().await?,
                 _ => gateway.request_client().await?,
             };
-            let (client, name) = (&client, &subject.report_name());
+            let client = &client;
+            let name = &subject.report_name();
             let committee = &handle.committee().committee;
             let online =
                 (0..).map(ReplicaId).take(committee.members.len()).filter(|id| handle.reaches(*id)).count();

@@ -32,7 +32,8 @@ pub async fn register_users(home: &Path, people: &[(Client, PublicKey, String)])
     execute_as(first, None, &ChatOperation::Join { room: LOBBY.into() }).await?;
     for guests in guests.chunks(MAX_GUESTS.into()) {
         let link = Arc::new(KeyPair::generate().map_err(|error| error.to_string())?);
-        let (key, opens) = (link.public_key(), Opens::room(LOBBY.into(), MAX_GUESTS));
+        let key = link.public_key();
+        let opens = Opens::room(LOBBY.into(), MAX_GUESTS);
         let until = WallTime(u64::MAX);
         execute_as(first, None, &ChatOperation::CreateTicket { key, opens, until, label: String::new() })
             .await?;
@@ -51,8 +52,9 @@ async fn execute_as(
     operation: &ChatOperation,
 ) -> Result<(), String> {
     let clients = Domain::clients(&client.committee().committee.cluster_id());
-    let (session, link, payload) =
-        (*session, link.cloned(), Blob::new(operation.encode()).unwrap_or_default());
+    let session = *session;
+    let link = link.cloned();
+    let payload = Blob::new(operation.encode()).unwrap_or_default();
     let submission = client.start_with(move |nonce| {
         let plain = Operation { author: None, query: false, payload: payload.clone() };
         let author =

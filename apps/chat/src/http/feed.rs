@@ -111,7 +111,8 @@ pub(super) async fn forward(
         let count = u32::try_from(listeners.receiver_count()).unwrap_or(u32::MAX);
         sleep_until(latest + PAUSE_PER_LISTENER * count).await;
         latest = Instant::now();
-        let (mut next, mut batch) = (Some(first), EventBatch::default());
+        let mut next = Some(first);
+        let mut batch = EventBatch::default();
         while let Some(notification) = next {
             match notification {
                 Notification::Events(more) => batch.add(None, &more, &listeners),
@@ -189,7 +190,8 @@ impl Feed {
     pub(crate) fn start(handle: &NodeHandle) -> Self {
         let (news, _) = broadcast::channel(EVENTS_KEPT);
         let (notifier, waiting) = mpsc::channel(WAITING_MAX);
-        let (handle, listeners) = (handle.clone(), news.clone());
+        let handle = handle.clone();
+        let listeners = news.clone();
         let posts =
             Posts { handle: handle.clone(), notifier: notifier.clone(), listeners, next: BTreeMap::new() };
         tokio::spawn(posts.follow(handle.executed()));
@@ -288,9 +290,11 @@ impl Posts {
     /// Reads a room's new entries and broadcasts them. If the room has no tracked position, no
     /// message was posted, so only the system notices among its last `written` entries are sent.
     async fn read(&mut self, room: String, written: u32, last: Option<Sequence>) {
-        let (known, local_reader) = (self.next.get(&room).copied(), LocalReader::of(&self.handle).await);
+        let known = self.next.get(&room).copied();
+        let local_reader = LocalReader::of(&self.handle).await;
         let before = local_reader.bound(&room, last).await;
-        let (mut first, mut limit) = (known, if known.is_some() { MAX_PAGE } else { written });
+        let mut first = known;
+        let mut limit = if known.is_some() { MAX_PAGE } else { written };
         loop {
             let after = first.map(|first| first.wrapping_sub(1));
             let page = messages::page(&local_reader, &room, (before, after), limit, None).await;
@@ -308,7 +312,8 @@ impl Posts {
                 }
             }
             let read = messages.last().map(|message| message.index + 1);
-            (first, limit) = (read.or(first), MAX_PAGE);
+            first = read.or(first);
+            limit = MAX_PAGE;
             if read.is_none_or(|read| read >= before.unwrap_or(next_index)) {
                 break;
             }

@@ -121,9 +121,11 @@ impl Live {
         hints: broadcast::Receiver<Hint>,
         marks: broadcast::Receiver<NewMark>,
     ) -> Self {
-        let (handle, (listeners, _)) = (&feed.handle, broadcast::channel(EVENTS_KEPT));
+        let handle = &feed.handle;
+        let (listeners, _) = broadcast::channel(EVENTS_KEPT);
         let (notifier, waiting) = mpsc::channel(WAITING_MAX);
-        let ((latest, shown), joined) = (watch::channel(String::new()), Arc::new(Notify::new()));
+        let (latest, shown) = watch::channel(String::new());
+        let joined = Arc::new(Notify::new());
         let audience = Audience { notifier, listeners: listeners.clone() };
         let rooms = Rooms {
             handle: handle.clone(),
@@ -234,7 +236,8 @@ struct Rooms {
 
 impl Rooms {
     async fn follow(mut self, mut executed: ExecutedBlocks) {
-        let (mut round_at, mut changes) = (Instant::now(), Changes::new(&self.handle));
+        let mut round_at = Instant::now();
+        let mut changes = Changes::new(&self.handle);
         while let Some(first) = executed.next().await {
             if self.audience.is_empty() {
                 self.known.clear();
@@ -242,7 +245,8 @@ impl Rooms {
             }
             sleep_until(round_at).await;
             round_at = Instant::now() + ENTRIES_EVERY;
-            let (mut next, mut changed) = (Some(first), Changed::default());
+            let mut next = Some(first);
+            let mut changed = Changed::default();
             while let Some(block) = next {
                 match block {
                     Ok(block) => changes.read(&block, &mut changed).await,
@@ -320,16 +324,19 @@ impl Rooms {
         from: Sequence,
     ) -> Option<(String, Option<u64>)> {
         let query = ChatQuestion::Entries { room: room.into(), before, after, limit: ENTRIES_MAX };
-        let (asked, client) = (local_reader.bytes(&query).ok()?, self.gateway.broadcast_client().await.ok()?);
+        let asked = local_reader.bytes(&query).ok()?;
+        let client = self.gateway.broadcast_client().await.ok()?;
         let answered = client.query_at(asked.clone(), from).await.ok()?;
         let ChatAnswer::Entries { entries, .. } = ChatAnswer::parse(&answered.answer).ok()? else {
             return None;
         };
         let mut notifier = json!(self.handle.demo().falsified(&answered).unwrap_or(answered).signed()?);
-        (notifier["room"], notifier["after"], notifier["limit"]) =
-            (room.into(), after.into(), ENTRIES_MAX.into());
+        notifier["room"] = room.into();
+        notifier["after"] = after.into();
+        notifier["limit"] = ENTRIES_MAX.into();
         if local_reader.signs_queries {
-            (notifier["before"], notifier["asked"]) = (before.into(), hex::encode(asked).into());
+            notifier["before"] = before.into();
+            notifier["asked"] = hex::encode(asked).into();
         }
         Some((event("entries", &notifier.to_string()), entries.last().map(|entry| entry.index + 1)))
     }

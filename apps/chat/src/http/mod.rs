@@ -80,7 +80,8 @@ pub fn routes_with_timeout(handle: &NodeHandle, timeout: Duration) -> AppRoutes 
 fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>) -> AppRoutes {
     let gateway = Gateway::new(handle, timeout);
     let feed = feed::Feed::start(handle);
-    let (answers, statements) = (Answers::new(handle, &gateway), Statements::new(handle, &gateway));
+    let answers = Answers::new(handle, &gateway);
+    let statements = Statements::new(handle, &gateway);
     let forwarded = Forwarded::start(handle);
     let waiting = Unconfirmed::start(handle, timeout, forwarded.requests);
     let read_marks = Marks::start(handle, forwarded.marks);

@@ -46,7 +46,8 @@ pub async fn owner_link(handle: &NodeHandle) -> Option<Invitation> {
 /// node stops.
 pub(super) async fn register_owner_link(handle: &NodeHandle) {
     let Some(link) = owner_link(handle).await else { return };
-    let (link, mut blocks) = (Arc::new(link.ticket), handle.executed());
+    let link = Arc::new(link.ticket);
+    let mut blocks = handle.executed();
     let opening = async {
         let mut pause = RETRY_AFTER[0];
         while state_of(&link, handle).await.is_none_or(|state| state == InvitationState::Unknown) {

@@ -16,7 +16,8 @@ static DIST: Dir<'static> = include_dir!("$CARGO_MANIFEST_DIR/dist");
 
 /// The embedded files by their paths.
 static FILES: LazyLock<BTreeMap<&str, File>> = LazyLock::new(|| {
-    let (mut files, mut directories) = (BTreeMap::new(), vec![&DIST]);
+    let mut files = BTreeMap::new();
+    let mut directories = vec![&DIST];
     while let Some(directory) = directories.pop() {
         directories.extend(directory.dirs());
         files.extend(directory.files().filter_map(|file| {

@@ -59,7 +59,8 @@ pub(crate) async fn submit(
 ) -> Result<axum::Json<Value>, ApiError> {
     let request = decode_checked(&submission)?;
     let (client, finished) = gateway.submit(request.clone()).await?;
-    let (asked, session) = (&request.body.operations, request.body.session);
+    let asked = &request.body.operations;
+    let session = request.body.session;
     let opens_direct = asked.iter().any(|operation| {
         matches!(ChatOperation::decode(&operation.payload), Ok(ChatOperation::OpenDirect { .. }))
     });

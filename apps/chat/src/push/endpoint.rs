@@ -21,7 +21,8 @@ impl Endpoint {
     pub(super) fn check(endpoint: &str, config: &PushConfig) -> Option<Self> {
         let url: Uri = endpoint.parse().ok()?;
         // The authority includes any credentials and port, so those fail both comparisons below.
-        let (scheme, authority) = (url.scheme_str()?, url.authority()?.as_str().to_ascii_lowercase());
+        let scheme = url.scheme_str()?;
+        let authority = url.authority()?.as_str().to_ascii_lowercase();
         let origin = format!("{scheme}://{authority}");
         if config.test_origin.as_ref() == Some(&origin) {
             let address = config.test_address()?;

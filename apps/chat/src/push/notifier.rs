@@ -91,7 +91,9 @@ impl Notifier {
             seen_limit: Mutex::default(),
             http_slots: Arc::new(Semaphore::new(HTTP_SEEN_MAX)),
         });
-        let (task, blocks, forwarded) = (Arc::clone(&notifier), handle.executed(), handle.receive_seen());
+        let task = Arc::clone(&notifier);
+        let blocks = handle.executed();
+        let forwarded = handle.receive_seen();
         tokio::spawn(async move {
             tokio::select! {
                 () = task.follow_blocks(blocks) => {}
@@ -116,7 +118,8 @@ impl Notifier {
     }
 
     fn on_block(&self, block: &ExecutedBlock, operations: &mut AppliedOperations) {
-        let (executed, now) = (Instant::now(), wall());
+        let executed = Instant::now();
+        let now = wall();
         for (result, request) in block.results().zip(block.requests()) {
             if let Applied::Payload(payload) = operations.read(result, request)
                 && !request.is_query
@@ -175,7 +178,8 @@ impl Notifier {
     /// Returns the consensus keys of this replica and of the reachable ones, or `None` if this node
     /// is not a member.
     fn replica_keys(&self) -> Option<(PublicKey, Vec<PublicKey>)> {
-        let (committee, reports) = (&self.handle.committee().committee, self.handle.reports());
+        let committee = &self.handle.committee().committee;
+        let reports = self.handle.reports();
         let me = committee.member(self.handle.place()?)?.consensus_key;
         let report = reports.borrow();
         let reachable = committee.members.iter().zip(&report.replicas).filter(|(_, status)| status.reachable);
@@ -223,8 +227,8 @@ impl Notifier {
             return;
         };
         let result = self.sender.send(wall(), &subscription).await;
-        let (now, outcome) =
-            (Instant::now(), result.as_ref().map_or_else(Failure::outcome, |()| Outcome::Accepted));
+        let now = Instant::now();
+        let outcome = result.as_ref().map_or_else(Failure::outcome, |()| Outcome::Accepted);
         let is_retried = locked(&self.schedule).on_outcome(now, device, outcome);
         match result {
             Ok(()) => locked(&self.failures).on_success(&device),
@@ -312,7 +316,8 @@ impl Notifier {
 
     fn acknowledge(&self, seen: &Seen, devices: &[PublicKey]) {
         let highest = Sequence(self.handle.last_executed().borrow().0.saturating_add(SEEN_LEAD_BLOCKS_MAX));
-        let (now, block) = (Instant::now(), self.handle.origin().number_of(seen.block.min(highest)));
+        let now = Instant::now();
+        let block = self.handle.origin().number_of(seen.block.min(highest));
         for device in devices {
             locked(&self.schedule).on_seen(now, *device, of_block(block));
         }

@@ -137,7 +137,8 @@ impl Schedule {
     pub fn on_seen(&mut self, now: Instant, device: PublicKey, block: Sequence) {
         self.update(now, device, |device| {
             if block > device.acknowledged {
-                (device.acknowledged, device.unacknowledged) = (block, 0);
+                device.acknowledged = block;
+                device.unacknowledged = 0;
                 device.pending = device.pending.and_then(|push| push.after(block));
             }
         });
@@ -158,7 +159,8 @@ impl Schedule {
 
     /// Records the outcome of a device's push. Returns true if the push will be retried.
     pub fn on_outcome(&mut self, now: Instant, device: PublicKey, outcome: Outcome) -> bool {
-        let (interval, mut is_retried) = (self.interval, false);
+        let interval = self.interval;
+        let mut is_retried = false;
         self.update(now, device, |device| {
             let Some(push) = device.in_flight.take() else { return };
             let remainder = push.after(device.acknowledged);

@@ -35,7 +35,8 @@ impl Tokens {
         audience: &str,
         contact: &str,
     ) -> Option<String> {
-        let (id, now_s) = (subscription_id(subscription), now.0 / 1_000_000);
+        let id = subscription_id(subscription);
+        let now_s = now.0 / 1_000_000;
         if let Some((signed_s, header)) = self.0.get(&id)
             && now_s.checked_sub(*signed_s).is_some_and(|age_s| age_s < LIFETIME_S - RENEWAL_MARGIN_S)
         {
@@ -52,7 +53,8 @@ impl Tokens {
 }
 
 fn sign(subscription: &PushSubscription, claims: &str) -> Option<String> {
-    let (private, public) = (&subscription.vapid_private, &subscription.vapid_public);
+    let private = &subscription.vapid_private;
+    let public = &subscription.vapid_public;
     let key =
         EcdsaKeyPair::from_private_key_and_public_key(&ECDSA_P256_SHA256_FIXED_SIGNING, private, public)
             .ok()?;

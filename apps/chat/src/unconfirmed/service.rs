@@ -126,7 +126,8 @@ impl Unconfirmed {
             return Ok(());
         }
         self.gateway.check(&request).await.map_err(Refusal::Invalid)?;
-        let (handle, device) = (self.handle(), request.body.session);
+        let handle = self.handle();
+        let device = request.body.session;
         // A replica outside the committee would never learn that the request was executed.
         handle.place().ok_or(Refusal::Unavailable)?;
         let subject = Subject::of(&request);
@@ -158,7 +159,8 @@ impl Unconfirmed {
         &self,
         change: impl FnOnce(&mut Store) -> T + Send + 'static,
     ) -> Option<T> {
-        let (mut store, count) = (Arc::clone(&self.store).lock_owned().await, self.count.clone());
+        let mut store = Arc::clone(&self.store).lock_owned().await;
+        let count = self.count.clone();
         let changing = tokio::task::spawn_blocking(move || {
             let result = change(&mut store);
             count.send_replace(store.count());

@@ -163,7 +163,8 @@ impl Store {
     /// U11: returns the messages in these rooms, with each withdrawn one replaced by its
     /// withdrawal.
     pub(super) fn shown_in(&self, rooms: &BTreeSet<String>) -> Vec<Arc<Record>> {
-        let (mut found, mut excluded) = (BTreeMap::new(), BTreeSet::new());
+        let mut found = BTreeMap::new();
+        let mut excluded = BTreeSet::new();
         // Each device's requests come in the order of their nonces.
         for ((device, _), (record, subject)) in &self.records {
             match subject {
@@ -200,7 +201,8 @@ fn fair_share(mut records: Vec<&Arc<Record>>) -> Vec<Arc<Record>> {
         ranked.push((*share, record));
     }
     ranked.sort_by_key(|(share, _)| *share);
-    let (mut shown, mut bytes) = (Vec::new(), 0);
+    let mut shown = Vec::new();
+    let mut bytes = 0;
     for (_, record) in ranked.into_iter().take(SHOWN_MAX.0) {
         bytes += record.request.encoded_bytes();
         shown.extend((bytes <= SHOWN_MAX.1).then(|| Arc::clone(record)));

@@ -53,7 +53,8 @@ impl Chat {
     }
 
     fn execute(self, output: Output) -> Result<(), CommandError> {
-        let (mut user_options, runtime) = (self.user_options, runtime()?);
+        let mut user_options = self.user_options;
+        let runtime = runtime()?;
         if let AnyCommand::Simple(Command::Join(JoinRoom { room })) = &self.command {
             runtime.block_on(prepare_join(&mut user_options.home, room))?;
         }

@@ -124,7 +124,9 @@ impl From<DirError> for CommandError {
 
 impl From<Error> for CommandError {
     fn from(error: Error) -> Self {
-        let (kind, message, hint) = (error.kind(), error.to_string(), error.remedy().and_then(hint));
+        let kind = error.kind();
+        let message = error.to_string();
+        let hint = error.remedy().and_then(hint);
         let rejection = error.rejection_code().zip(error.rejection_reason());
         let rejection = rejection.map(|(code, reason)| (code.to_owned(), reason.to_owned()));
         let error = match (error.into_source(), kind) {

@@ -55,9 +55,12 @@ fn read(mut vectors: Value) -> Value {
 
 async fn signed_anew() -> Value {
     let cluster = Cluster::start().await;
-    let (mut ada, mut ben, key) = (Person::new(), Person::new(), KeyPair::from_seed([9; 32]).public_key());
+    let mut ada = Person::new();
+    let mut ben = Person::new();
+    let key = KeyPair::from_seed([9; 32]).public_key();
     ben.does(&cluster, 0, register("ben")).await;
-    let (room, until) = (|| String::from("attic"), WallTime(1 << 52));
+    let room = || String::from("attic");
+    let until = WallTime(1 << 52);
     let mut block = Value::Null;
     for operation in [
         register("ada"),
@@ -106,7 +109,8 @@ async fn signed_anew() -> Value {
     let asked = format!("/api/v1/statements?challenge={}", "a5".repeat(16));
     let told = cluster.get_until(1, &asked, |told| told.json()["statements"][3].is_object()).await.json();
     let mut vectors = cluster.get_json(1, "/api/v1/cluster").await;
-    (vectors["answers"], vectors["statements"]) = (answers.into(), told["statements"].clone());
+    vectors["answers"] = answers.into();
+    vectors["statements"] = told["statements"].clone();
     vectors["folder"] = Value::Null;
     cluster.stop().await;
     read(vectors)

@@ -57,7 +57,8 @@ proptest! {
     // Faults: F-P08
     #[test]
     fn two_replicas_agree_and_message_indexes_have_no_gaps(steps in prop::collection::vec(step(), 0..120)) {
-        let (mut one, mut other) = (Town::empty(), Town::empty());
+        let mut one = Town::empty();
+        let mut other = Town::empty();
         let mut counts = std::collections::BTreeMap::<String, u64>::new();
         for (author, bytes) in &steps {
             let answer = one.0.apply(*author, bytes);

@@ -32,7 +32,8 @@ async fn browsers_keep_writing_across_an_epoch_change_and_the_new_replica_serves
         handle(id).approve_change(change).unwrap();
     }
     // Write through the same replica until the epoch has changed, and then through the new replica.
-    let (mut posted, mut since) = (0, 0);
+    let mut posted = 0;
+    let mut since = 0;
     while since < 2 {
         since +=
             usize::from(handle(0).report().epoch == 1 && handle(4).report().standing == Standing::Member);

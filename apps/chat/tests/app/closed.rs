@@ -24,7 +24,8 @@ fn last(room: &str) -> ChatQuestion {
 #[ignore = "slow"]
 async fn a_receipt_reveals_a_private_room_only_to_its_readers() {
     let cluster = Cluster::start().await;
-    let (mut ada, mut bob) = (Person::new(), Person::new());
+    let mut ada = Person::new();
+    let mut bob = Person::new();
     ada.does(&cluster, 0, register("ada")).await;
     bob.does(&cluster, 0, register("bob")).await;
     ada.does(&cluster, 0, create("attic", Access::InviteOnly)).await;
@@ -117,7 +118,8 @@ async fn other_users_never_see_a_push_subscription() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_private_room_and_its_events_are_visible_only_to_members() {
     let cluster = Cluster::start().await;
-    let (mut ada, mut bob) = (Person::new(), Person::new());
+    let mut ada = Person::new();
+    let mut bob = Person::new();
     ada.does(&cluster, 0, register("ada")).await;
     bob.does(&cluster, 0, register("bob")).await;
     ada.does(&cluster, 0, create("attic", Access::InviteOnly)).await;
@@ -196,7 +198,8 @@ async fn a_member_can_read_a_large_block_of_a_private_room_completely() {
             |page| page.status == 200 && page.json()["answer"]["next_index"] == 501,
         )
         .await;
-    let (mut seen, mut after) = (0, u64::MAX);
+    let mut seen = 0;
+    let mut after = u64::MAX;
     while seen <= 500 {
         let query =
             ChatQuestion::Entries { room: "attic".into(), before: None, after: Some(after), limit: 0 };

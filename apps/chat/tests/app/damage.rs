@@ -204,7 +204,8 @@ fn an_impossible_message_count_is_reported_as_corruption_without_a_panic() {
     let mut town = Town::new();
     let (key, value) = town.rows().into_iter().find(|(key, _)| key.ends_with(b"rattic")).unwrap();
     // Access, owner and time stand before the two counts.
-    let (next, members) = (1 + 32 + 8, 1 + 32 + 8 + 8);
+    let next = 1 + 32 + 8;
+    let members = 1 + 32 + 8 + 8;
     for at in [next, members] {
         let mut bad = value.clone();
         bad[at..at + 8].fill(0xFF);

@@ -31,7 +31,8 @@ async fn until_metric(cluster: &Cluster, id: usize, line: &str) {
 #[ignore = "slow"]
 async fn without_a_quorum_of_disks_only_reads_and_deletions_work_until_there_is_space() {
     let cluster = Cluster::start_without_timeouts().await;
-    let (mut ada, mut ben) = (registered(&cluster, "ada").await, registered(&cluster, "ben").await);
+    let mut ada = registered(&cluster, "ada").await;
+    let mut ben = registered(&cluster, "ben").await;
     set_free_space(&cluster, &[2, 3], 3000 * MIB);
     until_metric(&cluster, 2, "outvote_is_disk_low 1").await;
     ada.does(&cluster, 2, post("early")).await;

@@ -21,8 +21,8 @@ impl Vectors {
 
     /// Rebuilds the link from all parts that are found in the text.
     fn assert_complete(&self, text: &str, web_address: Option<String>) {
-        let (title, replicas) =
-            (Invitation::title_in(text).unwrap_or_default(), Invitation::replicas_in(text));
+        let title = Invitation::title_in(text).unwrap_or_default();
+        let replicas = Invitation::replicas_in(text);
         let link =
             Invitation::parse(text).map(|one| one.link(&web_address.unwrap_or_default(), &title, &replicas));
         assert_eq!(link.as_deref(), Some(self.text("link")), "{text:?}");
@@ -68,7 +68,8 @@ fn a_link_may_be_wrapped_at_any_width() {
 #[test]
 fn a_truncated_link_yields_only_complete_parts() {
     let vectors = Vectors::load();
-    let (link, replicas) = (vectors.text("link"), vectors.list("replicas"));
+    let link = vectors.text("link");
+    let replicas = vectors.list("replicas");
     for end in 0..link.len() {
         assert_eq!(Invitation::parse(&link[..end]).is_some(), end >= link.find('-').unwrap(), "{end}");
         let found = Invitation::replicas_in(&link[..end]);

@@ -122,7 +122,8 @@ fn misfit(value: &Value, schema: &Value) -> Option<String> {
                     schema["pattern"].as_str().is_none_or(|pattern| is_hexadecimal(text, pattern))
                 }),
                 "integer" => number(value).is_some_and(|value| {
-                    let (least, most) = (number(&schema["minimum"]), number(&schema["maximum"]));
+                    let least = number(&schema["minimum"]);
+                    let most = number(&schema["maximum"]);
                     least.is_none_or(|least| least <= value) && most.is_none_or(|most| value <= most)
                 }),
                 "boolean" => value.is_boolean(),
@@ -269,7 +270,8 @@ async fn routes_reject_undocumented_input_and_errors_have_the_documented_shape()
 /// Values of this shape at its edges, and values just beyond them. Any text is a text.
 fn edges(schema: &Value) -> (Vec<String>, Vec<String>) {
     if schema["type"] == "integer" {
-        let (least, most) = (number(&schema["minimum"]).unwrap(), number(&schema["maximum"]).unwrap());
+        let least = number(&schema["minimum"]).unwrap();
+        let most = number(&schema["maximum"]).unwrap();
         return (
             [least, most].map(|edge| edge.to_string()).into(),
             [least - 1, most + 1].map(|edge| edge.to_string()).into(),
@@ -319,7 +321,8 @@ async fn the_openapi_document_lists_exactly_the_rejections() {
     let mut asked = Vec::new();
     for route in routes.iter().filter(|route| route.method == "get" && !route.is_about_blobs()) {
         for parameter in route.about["parameters"].as_array().unwrap() {
-            let (name, (taken, refused)) = (parameter["name"].as_str().unwrap(), edges(&parameter["schema"]));
+            let name = parameter["name"].as_str().unwrap();
+            let (taken, refused) = edges(&parameter["schema"]);
             let of_path = |value: &str| route.path.replace(&format!("{{{name}}}"), value);
             // A stream has no end, and a receipt is looked for a while.
             let is_short = !["/api/v1/events", "/api/v1/receipts"].contains(&route.path.as_str());

@@ -28,7 +28,8 @@ async fn files_that_a_browser_or_cache_already_has_are_not_sent_again() {
     let cluster = Cluster::start().await;
     let whole = cluster.get(0, "/").await;
     let tag = whole.headers["etag"].clone();
-    let (weak, several) = (format!("W/{tag}"), format!("\"other\", W/\"another\",{tag}"));
+    let weak = format!("W/{tag}");
+    let several = format!("\"other\", W/\"another\",{tag}");
     for known in [tag.as_str(), &weak, &several, "*"] {
         let again = asked(&cluster, "/index.html", ("if-none-match", known)).await;
         assert_eq!((again.status, again.body.len(), &again.headers["etag"]), (304, 0, &tag), "{known}");

@@ -8,7 +8,8 @@ use outvote_chat::{Access, Content, EntryView, ReadMark, RoomSummary};
 #[test]
 fn the_room_list_counts_new_messages_until_they_are_read() {
     let mut town = Town::new();
-    let (ada, ben) = (person(1), person(2));
+    let ada = person(1);
+    let ben = person(2);
     town.say(&ben, "lobby", &Content::text("first")).unwrap();
     town.join(&ada, "lobby").unwrap();
     let mut list = RoomList::new(ada.public_key(), [ReadMark { room: "lobby".into(), next: 0 }]);

@@ -41,18 +41,22 @@ fn the_primitives_match_the_vectors_of_rfc_9180_and_wycheproof() {
     let cases = |name: &str| Some(all[name].as_array().unwrap()).filter(|cases| !cases.is_empty()).unwrap();
     let wanted = |value: &Value| (!value.is_null()).then(|| bytes(value));
     for case in cases("hpke") {
-        let (secret, sealed) = (array(&case["skRm"]), [bytes(&case["enc"]), bytes(&case["ct"])].concat());
+        let secret = array(&case["skRm"]);
+        let sealed = [bytes(&case["enc"]), bytes(&case["ct"])].concat();
         assert_eq!(primitives::x25519_public(&secret), array(&case["pkRm"]));
         let opened = primitives::hpke_open(&secret, &bytes(&case["info"]), &bytes(&case["aad"]), &sealed);
         assert_eq!(*opened.unwrap(), bytes(&case["pt"]));
     }
     for case in cases("x25519") {
-        let (public, shared) = (array(&case["public"]), wanted(&case["shared"]));
+        let public = array(&case["public"]);
+        let shared = wanted(&case["shared"]);
         assert_eq!(primitives::x25519(&array(&case["private"]), &public), shared, "{case}");
         assert_eq!(primitives::hpke_seal(&public, b"", b"").is_some(), shared.is_some(), "{case}");
     }
     for case in cases("aes_gcm") {
-        let (key, nonce, data) = (array(&case["key"]), array(&case["iv"]), bytes(&case["aad"]));
+        let key = array(&case["key"]);
+        let nonce = array(&case["iv"]);
+        let data = bytes(&case["aad"]);
         assert_eq!(primitives::decrypt(&key, nonce, &data, &bytes(&case["ct"])), wanted(&case["msg"]));
         if let Some(plain) = wanted(&case["msg"]) {
             assert_eq!(primitives::encrypt(&key, nonce, &data, plain), bytes(&case["ct"]), "{case}");
@@ -79,9 +83,11 @@ fn by_hand(kind: u8, content: &[u8], padding: &[u8], signer: &KeyPair) -> Vec<u8
 }
 
 fn refused() -> Vec<(&'static str, Vec<u8>)> {
-    let (text, hiding) = (Content::text("hello").encode(), Content::Hidden { index: 0 }.encode());
+    let text = Content::text("hello").encode();
+    let hiding = Content::Hidden { index: 0 }.encode();
     let filled = |kind, content: &[u8], signer| by_hand(kind, content, &vec![0; 64 - content.len()], signer);
-    let (device, other) = (device(), KeyPair::from_seed([9; 32]));
+    let device = device();
+    let other = KeyPair::from_seed([9; 32]);
     let good = filled(4, &text, &device);
     assert_eq!(Some(&good), room_key().seal_with_salt(&ROTATION, &device, &text, SALT).as_ref());
     let mut wrong_tag = good.clone();
@@ -106,11 +112,17 @@ fn contents() -> Vec<(&'static str, Vec<u8>)> {
         Note::Preference { room: "lobby".into(), level: 3 },
         Note::Draft { room: "lobby".into(), text: "so do".into(), reply: Some(7) },
     ];
-    let (name, media, text) = ("cat.txt".into(), "text/plain".into(), "look".into());
-    let (file, reply, original_time) = (Digest::of(&FileKey([5; 32]).seal(b"miaow").unwrap()), None, None);
+    let name = "cat.txt".into();
+    let media = "text/plain".into();
+    let text = "look".into();
+    let file = Digest::of(&FileKey([5; 32]).seal(b"miaow").unwrap());
+    let reply = None;
+    let original_time = None;
     let file = Attachment { file, size: 5, name, media, width: 0, height: 0, text, reply, original_time };
-    let (title, about) = (TitleEntry { number: 2, title }, Reported { room: "lobby".into(), index: 12 });
-    let (report, file) = (MessageSecret([6; 32]).report(&about, "spam"), FileKey([5; 32]).content(file));
+    let title = TitleEntry { number: 2, title };
+    let about = Reported { room: "lobby".into(), index: 12 };
+    let report = MessageSecret([6; 32]).report(&about, "spam");
+    let file = FileKey([5; 32]).content(file);
     assert_eq!(TitleEntry::read(&title.encode()), Some(title.clone()));
     assert_eq!(Note::read(&Note::line(&notes)), notes);
     assert_eq!(
@@ -134,7 +146,8 @@ fn contents() -> Vec<(&'static str, Vec<u8>)> {
 // K9, K10
 #[test]
 fn encrypted_formats_match_the_test_vectors() {
-    let (key, reader) = (room_key(), DecryptionKey::from_secret([4; 32]));
+    let key = room_key();
+    let reader = DecryptionKey::from_secret([4; 32]);
     let messages = contents().into_iter().map(|(name, content)| {
         let sealed = key.seal_with_salt(&ROTATION, &device(), &content, SALT).unwrap();
         assert_eq!(open(&sealed).as_ref(), Some(&content), "{name}");
@@ -171,7 +184,8 @@ fn encrypted_formats_match_the_test_vectors() {
         assert_eq!(reader.unwrap_key(&Digest([0; 32]), &bytes(&vectors["wrapped"])), None);
         assert_eq!(reader.open_shared(&bytes(&vectors["shared"])).unwrap(), both);
     }
-    (made["wrapped"], made["shared"]) = (kept["wrapped"].clone(), kept["shared"].clone());
+    made["wrapped"] = kept["wrapped"].clone();
+    made["shared"] = kept["shared"].clone();
     assert_eq!(kept, made);
     let link = format!("<https://example.org/#{}>.", kept["link"]["text"].as_str().unwrap());
     assert_eq!(Invitation::parse(&link).unwrap().to_string(), invitation.to_string());
@@ -182,7 +196,8 @@ fn encrypted_formats_match_the_test_vectors() {
 // K6
 #[test]
 fn modified_or_oversized_ciphertext_is_rejected_and_an_invalid_key_blocks_nobody() {
-    let (key, text) = (room_key(), Content::text("hello").encode());
+    let key = room_key();
+    let text = Content::text("hello").encode();
     let sealed = key.seal(&ROTATION, &device(), &text).unwrap();
     assert_ne!(Some(&sealed), key.seal(&ROTATION, &device(), &text).as_ref());
     for at in 0..sealed.len() {
@@ -194,7 +209,8 @@ fn modified_or_oversized_ciphertext_is_rejected_and_an_invalid_key_blocks_nobody
     assert!(longest.len() <= MAX_CONTENT_BYTES && open(&longest).is_some());
     assert_eq!(key.seal(&ROTATION, &device(), &[0; MAX_SEALED_CONTENT_BYTES + 1]), None);
 
-    let (file, largest) = (FileKey::generate(), vec![1; MAX_SEALED_FILE_BYTES]);
+    let file = FileKey::generate();
+    let largest = vec![1; MAX_SEALED_FILE_BYTES];
     let stored = file.seal(&largest).unwrap();
     assert_eq!(stored.len(), MAX_FILE_BYTES as usize);
     assert_eq!(file.open(&stored, MAX_FILE_BYTES - 16), Some(largest));
@@ -202,7 +218,8 @@ fn modified_or_oversized_ciphertext_is_rejected_and_an_invalid_key_blocks_nobody
     assert_eq!(file.seal(&stored), None);
 
     assert_ne!(key.wrap(&ROTATION, &[0; 32]), key.wrap(&ROTATION, &[0; 32]));
-    let (many, reader) = (vec![(1, key); MAX_SHARED_KEYS + 1], DecryptionKey::generate().encryption_key());
+    let many = vec![(1, key); MAX_SHARED_KEYS + 1];
+    let reader = DecryptionKey::generate().encryption_key();
     assert!(share(&many[1..], &reader).unwrap().len() <= 60 * 1024);
     assert_eq!((share(&many, &reader), share(&many[..1], &[0; 32])), (None, None));
 }

@@ -148,7 +148,8 @@ async fn replaying_an_old_request_does_not_block_its_authors_new_requests() {
 /// A request of a thousand operations, each signed by its author. One of the signatures does not
 /// hold.
 fn with_a_bad_signature_at(bad: u32, domain: &Domain) -> Request {
-    let (session, author) = (Person::new(), Person::new());
+    let session = Person::new();
+    let author = Person::new();
     let operations = (0..1_000).map(|index| {
         let payload = Blob::new(b"x".to_vec()).unwrap();
         let mut operation = Operation { author: None, query: false, payload };

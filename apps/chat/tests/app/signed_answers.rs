@@ -68,7 +68,8 @@ async fn hall(cluster: &Cluster) -> (Person, Value) {
 async fn any_replica_relays_a_response_with_two_signatures_and_tampering_is_detected() {
     let cluster = Cluster::start_without_timeouts().await;
     let (mut ada, block) = hall(&cluster).await;
-    let (committee, query) = (&cluster.committee.committee, entries("hall", None, 50).encode());
+    let committee = &cluster.committee.committee;
+    let query = entries("hall", None, 50).encode();
     for id in 0..4 {
         assert_eq!(texts(&proven(&cluster, id, &query, &block).await.answer), ["hello"]);
     }
@@ -191,7 +192,8 @@ async fn live_messages_are_signed_and_a_flood_is_cut_to_the_latest_hundred() {
 async fn status_statements_continue_without_blocks_and_answer_a_challenge() {
     let cluster = Cluster::start_without_timeouts().await;
     let (_, block) = hall(&cluster).await;
-    let (committee, block) = (&cluster.committee.committee, Sequence(block.as_u64().unwrap()));
+    let committee = &cluster.committee.committee;
+    let block = Sequence(block.as_u64().unwrap());
     let is_settled = |told: &Value| {
         let all = statements(committee, told);
         all.len() == 4 && all.iter().all(|one| one.executed >= block && one.hears.len() == 4)
@@ -220,14 +222,16 @@ async fn status_statements_continue_without_blocks_and_answer_a_challenge() {
 async fn a_replica_that_corrupts_responses_signs_alone_and_the_others_relay_the_correct_one() {
     let cluster = Cluster::start_without_timeouts().await;
     let (mut ada, block) = hall(&cluster).await;
-    let (committee, query) = (&cluster.committee.committee, entries("hall", None, 50).encode());
+    let committee = &cluster.committee.committee;
+    let query = entries("hall", None, 50).encode();
     let mut live = cluster.listen_at(3, "/api/v1/live").await;
     let request = json!({"replica": 3, "behaviour": "corrupt-answers"});
     assert_eq!(cluster.post(0, "/api/v1/traitor", &request).await.json(), request);
     let lie = signed(&cluster.get(3, &path(&query, &block)).await);
     assert!(lie.verify(committee, &query).is_err());
     let own = lie.signatures.iter().find(|signature| signature.replica == 3).unwrap();
-    let (sequence, answer) = (Sequence(own.sequence), Digest::of(&lie.answer.0));
+    let sequence = Sequence(own.sequence);
+    let answer = Digest::of(&lie.answer.0);
     let body = ResponseStatement { question: Digest::of(&query), sequence, answer, replica: ReplicaId(3) };
     let outcome = Signed { body, signature: Signature(own.signature.0) };
     assert!(check_outcome(&Verifier::default(), &Keyring::new(committee.clone()), &outcome));
@@ -248,8 +252,8 @@ async fn a_replica_that_corrupts_responses_signs_alone_and_the_others_relay_the_
 fn attested(committee: &Committee, response: &Response) -> Vec<Value> {
     let facts = |one: &Value| {
         let [key, text, signature] = ["key", "text", "signature"].map(|name| one[name].as_str().unwrap());
-        let (key, body) =
-            (PublicKey::from_hex(key).unwrap(), Digest::of(format!("outvote/attestation{text}").as_bytes()));
+        let key = PublicKey::from_hex(key).unwrap();
+        let body = Digest::of(format!("outvote/attestation{text}").as_bytes());
         let bytes = Domain::clients(&committee.cluster_id()).signing_bytes(Kind::Approval, &body);
         let signature = Signature(hex::decode(signature).unwrap().try_into().unwrap());
         assert!(committee.members.iter().any(|member| member.consensus_key == key));

@@ -87,7 +87,8 @@ async fn one_of_two_concurrent_requests_for_a_liar_is_rejected_with_a_reason() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
 async fn only_a_lobby_owner_can_reset_the_demo() {
-    let (mut ada, mut bob) = (Person::new(), Person::new());
+    let mut ada = Person::new();
+    let mut bob = Person::new();
     // The newer rules have a Lobby already, and an open one.
     let cluster = Cluster::start_after(async |cluster| {
         ada.does(cluster, 0, register("ada")).await;

@@ -57,7 +57,8 @@ fn pasted_text_is_cleaned() {
 
 #[test]
 fn a_join_token_is_found_in_a_message() {
-    let (head, tail) = ("0a1b2c3d4e".repeat(4), "5f6g7h8i9j".repeat(4));
+    let head = "0a1b2c3d4e".repeat(4);
+    let tail = "5f6g7h8i9j".repeat(4);
     let token = format!("ov1-{head}{tail}");
     let find =
         |text: &str| pasted::find_token(text, |found| if found == token { Ok(()) } else { Err(found.len()) });
@@ -78,7 +79,8 @@ fn a_join_token_is_found_in_a_message() {
 
 #[test]
 fn text_that_is_given_to_the_wrong_command_is_answered_with_the_right_one() {
-    let (key, secret) = ("0f".repeat(32), "k7qm2xwd9htv".repeat(12));
+    let key = "0f".repeat(32);
+    let secret = "k7qm2xwd9htv".repeat(12);
     let samples = [
         (Kind::InvitationLink, format!("<https://chat.example.org/%23{secret}>"), "outvote join"),
         (Kind::JoinToken, format!("outvote gather ov1-{secret}."), "outvote gather TOKEN"),

@@ -253,8 +253,9 @@ fn a_voice_message_shows_its_duration_and_never_its_key() {
         "voice.m4a".into(),
         "audio/mp4".into(),
     );
-    (voice.key, voice.duration_ms, voice.waveform) =
-        (Some(outvote_chat::sealed::FileKey([0xcd; 32])), 66_500, vec![9]);
+    voice.key = Some(outvote_chat::sealed::FileKey([0xcd; 32]));
+    voice.duration_ms = 66_500;
+    voice.waveform = vec![9];
     let entry = EntryView { content: Content::Blob(voice).encode(), ..cases().remove(0).1.remove(0) };
     let mut timeline = Timeline::default();
     timeline.take(entry);
@@ -298,7 +299,8 @@ fn a_message_stays_in_the_timeline_until_too_many_later_entries_refer_to_it() {
 /// Clients in other languages write these bytes: operations, contents, queries and the signed data.
 #[test]
 fn the_encoding_matches_the_test_vectors() {
-    let (ada, ben) = (person(1), key(2));
+    let ada = person(1);
+    let ben = key(2);
     let clients = Members::of(&committee()).clients;
     let room = || "lobby".to_string();
     let notify = BoundedVec::new(vec![ben]).unwrap();
@@ -390,7 +392,8 @@ proptest! {
 #[test]
 fn a_sent_message_leaves_the_outbox_once_its_room_shows_it_and_its_outcome_is_final() {
     let mut outbox = Outbox::default();
-    let (one, other) = (outbox.add("lobby", "hi"), outbox.add("lobby", "ho"));
+    let one = outbox.add("lobby", "hi");
+    let other = outbox.add("lobby", "ho");
     outbox.learn(one, DeliveryStatus::Waiting);
     outbox.learn(one, DeliveryStatus::Agreed { index: 4 });
     outbox.learn(one, DeliveryStatus::Waiting);

@@ -89,7 +89,9 @@ impl Read for Block {
     type Cfg = ();
 
     fn read_cfg(from: &mut impl Buf, (): &()) -> Result<Self, Error> {
-        let (parent, height, view) = (Digest::read(from)?, u64::read(from)?, u64::read(from)?);
+        let parent = Digest::read(from)?;
+        let height = u64::read(from)?;
+        let view = u64::read(from)?;
         Ok(Self { parent, height, view, body: Bytes::read_cfg(from, &(..=BODY_MAX).into())? })
     }
 }

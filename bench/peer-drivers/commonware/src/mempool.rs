@@ -99,7 +99,8 @@ impl Mempool {
             let number = waiting.iter().take_while(fits).count();
             waiting.drain(..number).collect()
         };
-        let (mut body, mut clients) = (Vec::with_capacity(bytes.min(BODY_MAX)), Vec::new());
+        let mut body = Vec::with_capacity(bytes.min(BODY_MAX));
+        let mut clients = Vec::new();
         for (operation, client) in taken {
             Block::append(&mut body, &operation);
             clients.push(client);

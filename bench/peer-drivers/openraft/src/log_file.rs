@@ -56,7 +56,8 @@ impl LogFile {
     /// # Errors
     /// Fails if the file cannot be written.
     pub fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        let (path, fresh) = (self.folder.join(name), self.folder.join(format!("{name}.new")));
+        let path = self.folder.join(name);
+        let fresh = self.folder.join(format!("{name}.new"));
         let mut file = File::create(&fresh)?;
         file.write_all(bytes)?;
         file.sync_all()?;
@@ -73,7 +74,8 @@ impl LogFile {
 
 /// Returns the complete records and their total size in bytes.
 fn records(bytes: &[u8]) -> (Vec<Vec<u8>>, usize) {
-    let (mut found, mut at) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut at = 0;
     while let Some(length) = bytes.get(at..at + 4).and_then(|length| <[u8; 4]>::try_from(length).ok()) {
         let end = at + 4 + u32::from_le_bytes(length) as usize;
         let Some(record) = bytes.get(at + 4..end) else { break };

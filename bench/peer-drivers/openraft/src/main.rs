@@ -42,7 +42,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
     let groups = Groups::start(raft.clone());
     let answer = move |frame: outvote_peer_wire::Frame| {
-        let (raft, groups) = (raft.clone(), groups.clone());
+        let raft = raft.clone();
+        let groups = groups.clone();
         async move {
             match frame.kind {
                 PUT => match groups.put(frame.body).await {

@@ -48,7 +48,8 @@ impl Frame {
         if !(9..=FRAME_MAX).contains(&length) {
             return Err(io::Error::new(io::ErrorKind::InvalidData, "a frame of a forbidden length"));
         }
-        let (id, kind) = (from.read_u64_le().await?, from.read_u8().await?);
+        let id = from.read_u64_le().await?;
+        let kind = from.read_u8().await?;
         let mut body = vec![0; length - 9];
         from.read_exact(&mut body).await?;
         Ok(Self { id, kind, body })

@@ -26,7 +26,9 @@ where
         tokio::spawn(async move {
             let mut read = BufReader::with_capacity(READ_BYTES, read);
             while let Ok(request) = Frame::read(&mut read).await {
-                let (frames, id, answered) = (frames.clone(), request.id, answer(request));
+                let frames = frames.clone();
+                let id = request.id;
+                let answered = answer(request);
                 tokio::spawn(async move {
                     let (kind, body) = answered.await;
                     // The connection may have closed.

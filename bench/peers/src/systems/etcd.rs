@@ -82,7 +82,8 @@ fn prepare(programs: &Programs, folder: &Path, members: usize) -> Result<Vec<Mem
     let all: Vec<String> =
         peers.iter().enumerate().map(|(number, peer)| format!("m{number}={}", url(peer))).collect();
     let member = |number: usize| {
-        let (client, peer) = (url(&clients[number]), url(&peers[number]));
+        let client = url(&clients[number]);
+        let peer = url(&peers[number]);
         let data = folder.join(format!("m{number}"));
         let arguments = [
             ("--name", format!("m{number}")),

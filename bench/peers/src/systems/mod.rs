@@ -81,7 +81,8 @@ pub struct Setting {
 impl Setting {
     /// Returns the setting in which a system runs as it ships.
     const fn default_with(load: LoadProfile) -> Self {
-        let (name, description) = (DEFAULT_SETTING, "as it ships");
+        let name = DEFAULT_SETTING;
+        let description = "as it ships";
         Self { name, description, environment: &[], arguments: &[], load, is_for_one_client: false }
     }
 

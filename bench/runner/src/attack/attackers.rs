@@ -147,7 +147,8 @@ impl Attackers {
     /// Chooses the replicas that lie, and their behaviour, given the current leader.
     fn chosen(&self, cluster: &Cluster, leader: usize) -> (Vec<usize>, &'static str) {
         // Choose the replicas that would lead last, so that they stay followers during the attack.
-        let (n, f) = (cluster.n(), cluster.quorum().f());
+        let n = cluster.n();
+        let f = cluster.quorum().f();
         let last = (1..=f).map(|back| (leader + n - back) % n).collect();
         match self.attacker {
             Attacker::Leader(behaviour) => (vec![leader], behaviour),

@@ -21,7 +21,8 @@ impl CpuMeter {
     }
 
     pub(crate) fn stop(self, cluster: &Cluster) -> CpuUse {
-        let (end, seconds) = (Self::start(cluster), self.began.elapsed().as_secs_f64());
+        let end = Self::start(cluster);
+        let seconds = self.began.elapsed().as_secs_f64();
         let used = end.replicas.iter().map(|(pid, used)| used - self.replicas.get(pid).unwrap_or(&0.0));
         CpuUse {
             replicas: used.sum::<f64>() / seconds,

@@ -278,7 +278,8 @@ impl<'a> Experiment<'a> {
     /// Offers ten times the maximum throughput. Compares the goodput with the maximum for the same
     /// clients, and measures how long latency takes to recover.
     async fn overload(&mut self, report: &mut RowReport) -> Result<(), BenchError> {
-        let (plan, committee) = (self.setting.plan, self.committee.clone());
+        let plan = self.setting.plan;
+        let committee = self.committee.clone();
         report.attack_s = plan.attack.as_secs_f64();
         let prepared = HonestLoad::prepare_overload(&committee).await?;
         let calm = Arc::new(Recorder::with_samples());

@@ -115,7 +115,8 @@ pub fn worst_client_share(samples: &[Sample], baseline: Span, attack: Span) -> O
         }
         counts
     };
-    let (before, during) = (count(baseline), count(attack));
+    let before = count(baseline);
+    let during = count(attack);
     let share = |(client, operations): (&u32, &f64)| {
         let then = during.get(client).copied().unwrap_or_default() / attack.seconds().max(f64::MIN_POSITIVE);
         then / (operations / baseline.seconds().max(f64::MIN_POSITIVE))

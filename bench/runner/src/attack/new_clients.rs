@@ -38,7 +38,8 @@ impl NewClients {
 
 async fn first_write(committee: &CommitteeFile) -> Result<Duration, BenchError> {
     let options = Options { clients: 1, connections: 1, ..Options::default() };
-    let (payloads, begun) = (Payloads::new(&options)?, Instant::now());
+    let payloads = Payloads::new(&options)?;
+    let begun = Instant::now();
     for mut worker in workers(committee, &options, &payloads, false).await? {
         worker.submit_one().await?;
     }

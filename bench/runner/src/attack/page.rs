@@ -92,7 +92,8 @@ fn notes(report: &AttackReport) -> String {
 /// # Errors
 /// Fails if a file cannot be read or written, or the page lacks the markers.
 pub fn write(report: &AttackReport, docs: &Path) -> Result<(), BenchError> {
-    let (path, drawings) = (docs.join("reference/attacks.md"), docs.join("reference/attacks"));
+    let path = docs.join("reference/attacks.md");
+    let drawings = docs.join("reference/attacks");
     let failed = |path: &Path| {
         let path = path.to_path_buf();
         move |source| BenchError::File { path, source }

@@ -50,7 +50,8 @@ pub(super) fn throughput(row: &RowReport) -> String {
     let steps = row.series.len().max(2) as f64;
     let x = |step: f64| LEFT + (WIDTH - LEFT - 10.0) * step / (steps - 1.0);
     let y = |ops: f64| TOP + (HEIGHT - TOP - BOTTOM) * (1.0 - ops / max);
-    let (from, until) = (row.series_attack.0 as f64, (row.series_attack.1 as f64).min(steps - 1.0));
+    let from = row.series_attack.0 as f64;
+    let until = (row.series_attack.1 as f64).min(steps - 1.0);
     svg.rectangle((x(from), TOP), (x(until) - x(from), HEIGHT - TOP - BOTTOM), ATTACK);
     svg.text(
         (10.0, 18.0),

@@ -146,7 +146,8 @@ impl RowReport {
     /// overload, where it would reflect only queueing.
     #[must_use]
     pub fn p99_text(&self) -> String {
-        let (before, under) = (self.baseline_ms.1, self.attack_ms.1);
+        let before = self.baseline_ms.1;
+        let under = self.attack_ms.1;
         if under > 0.0 { format!("{before:.1} → {under:.1} ms") } else { "not measured".to_owned() }
     }
 
@@ -209,7 +210,8 @@ impl RowReport {
             let median = self.new_client_ms[self.new_client_ms.len() / 2];
             format!("new clients {median:.0} ms (worst {worst:.0} ms), ")
         });
-        let (before, during) = (self.baseline_cpu, self.attack_cpu);
+        let before = self.baseline_cpu;
+        let during = self.attack_cpu;
         let cpu = format!(
             "cores of replicas {:.2} → {:.2} and of load generator {:.2} → {:.2}",
             before.replicas, during.replicas, before.load_generator, during.load_generator

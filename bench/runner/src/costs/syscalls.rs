@@ -59,7 +59,8 @@ pub fn parse_syscalls(trace: &str) -> Vec<Syscall> {
 /// Parses a call's return value and duration from `... = 360 <0.000049>`.
 fn outcome(output: &str) -> Option<(i64, f64)> {
     let (_, end) = output.rsplit_once(" = ")?;
-    let (result, lasted) = (end.split(' ').next()?, end.rsplit_once('<')?.1);
+    let result = end.split(' ').next()?;
+    let lasted = end.rsplit_once('<')?.1;
     Some((result.parse().ok()?, lasted.trim_end_matches('>').parse().ok()?))
 }
 

@@ -73,7 +73,8 @@ async fn rejoin(
     missed: Duration,
 ) -> Result<CatchUpRow, BenchError> {
     let missed_blocks = cluster.wait_for_executed(0).await?;
-    let (begun, timeout) = (Instant::now(), (missed * TIMEOUT_FACTOR).max(TIMEOUT_MIN));
+    let begun = Instant::now();
+    let timeout = (missed * TIMEOUT_FACTOR).max(TIMEOUT_MIN);
     cluster.start_one(WIPED)?;
     let mut samples: Vec<(f64, u64, u64)> = Vec::new();
     loop {

@@ -57,7 +57,8 @@ async fn measure(field: &mut Environment<'_>, row: &mut HistoryRow) -> Result<()
         signatures: Signatures::Envelope(ENVELOPE_OPS),
         ..Options::default()
     };
-    (row.payload_bytes, row.envelope_ops) = (options.payload_bytes, ENVELOPE_OPS);
+    row.payload_bytes = options.payload_bytes;
+    row.envelope_ops = ENVELOPE_OPS;
     row.retain_blocks = RETAIN_BLOCKS;
     grow(field, &mut cluster, &options, row).await?;
     tokio::time::sleep(SETTLED).await;
@@ -91,7 +92,8 @@ async fn grow(
         crowd.run_for(STEP).await?;
         cluster.check()?;
         let operations = recorder.count();
-        (row.operations, row.seconds) = (operations, begun.elapsed().as_secs_f64());
+        row.operations = operations;
+        row.seconds = begun.elapsed().as_secs_f64();
         if operations < next {
             continue;
         }

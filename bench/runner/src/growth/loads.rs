@@ -128,12 +128,14 @@ async fn measure(field: &mut Environment<'_>, point: &Point) -> Result<LoadRow, 
 
 /// Measures all points of a series, and lists those that failed.
 pub(super) async fn run(field: &mut Environment<'_>, series: ScalingSeries) -> (Rows, Vec<Skipped>) {
-    let (mut rows, mut skipped) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut skipped = Vec::new();
     for point in points(field, series) {
         let name = format!("{} {}", series.name(), point.value);
         match measure(field, &point).await {
             Ok(row) => {
-                let (ops_per_s, p50_ms) = (row.ops_per_s, row.p50_ms);
+                let ops_per_s = row.ops_per_s;
+                let p50_ms = row.p50_ms;
                 (field.progress)(&format!("{name}: {ops_per_s:.0} ops/s, p50 {p50_ms:.2} ms"));
                 rows.push(row);
             }

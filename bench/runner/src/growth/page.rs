@@ -164,7 +164,8 @@ fn curve<T>(name: &str, rows: &[T], place: impl Fn(&T) -> Option<(f64, f64)>) ->
 }
 
 fn load_drawings(series: ScalingSeries, rows: &[LoadRow]) -> Vec<Drawing> {
-    let (title, (_, x)) = (title(series), varied(series));
+    let title = title(series);
+    let (_, x) = varied(series);
     // A logarithmic axis has no zero, so an empty value is drawn at one byte and the default batch
     // size is left out.
     let at = |row: &LoadRow| match (series, row.point) {
@@ -210,7 +211,8 @@ fn history_drawing(row: &HistoryRow) -> Drawing {
         curve("log", samples, place(|sample| sample.log_mib)),
         curve("database", samples, place(|sample| sample.database_mib)),
     ];
-    let (x, y) = (Axis { name: "operations", ..LINEAR }, Axis { name: "MiB", ..LINEAR });
+    let x = Axis { name: "operations", ..LINEAR };
+    let y = Axis { name: "MiB", ..LINEAR };
     ("growth-history".to_owned(), title.to_owned(), curves(title, x, y, &drawn))
 }
 
@@ -220,7 +222,8 @@ fn catch_up_drawing(row: &super::CatchUpRow) -> Drawing {
         curve("the wiped replica", &row.samples, |(seconds, own, _)| Some((*seconds, *own as f64))),
         curve("the others", &row.samples, |(seconds, _, theirs)| Some((*seconds, *theirs as f64))),
     ];
-    let (x, y) = (Axis { name: "seconds since its start", ..LINEAR }, Axis { name: "blocks", ..LINEAR });
+    let x = Axis { name: "seconds since its start", ..LINEAR };
+    let y = Axis { name: "blocks", ..LINEAR };
     ("growth-catch-up".to_owned(), title.to_owned(), curves(title, x, y, &drawn))
 }
 
@@ -233,7 +236,8 @@ pub fn write(records: &Records, docs: &Path) -> Result<(), BenchError> {
         let path = path.to_path_buf();
         move |source| BenchError::File { path, source }
     };
-    let (path, folder) = (docs.join("reference/benchmarks.md"), docs.join("reference/benchmarks"));
+    let path = docs.join("reference/benchmarks.md");
+    let folder = docs.join("reference/benchmarks");
     let page = std::fs::read_to_string(&path).map_err(failed(&path))?;
     let page = replace_section(&page, (BEGIN, END), &section(records, &page), &path)?;
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;

@@ -75,8 +75,8 @@ fn label(value: f64) -> String {
 /// Draws the curves. A logarithmic x axis is labelled at the first curve's points.
 pub(super) fn curves(title: &str, x: Axis, y: Axis, curves: &[Curve]) -> String {
     let places = || curves.iter().flat_map(|curve| curve.places.iter().copied());
-    let (xs, ys) =
-        (Scale::new(x, places().map(|place| place.0)), Scale::new(y, places().map(|place| place.1)));
+    let xs = Scale::new(x, places().map(|place| place.0));
+    let ys = Scale::new(y, places().map(|place| place.1));
     let at_x = |value: f64| LEFT + (WIDTH - LEFT - RIGHT) * xs.share(value);
     let at_y = |value: f64| HEIGHT - BOTTOM - (HEIGHT - TOP - BOTTOM) * ys.share(value);
     let mut svg = Svg::new(WIDTH, HEIGHT);

@@ -71,7 +71,8 @@ impl Callers {
     pub(super) async fn latencies(&self, plan: Plan) -> Result<(f64, f64), BenchError> {
         let callers = [Caller::Submit(self.single.clone()), Caller::Execute(self.single.clone())];
         let mut samples = [Vec::new(), Vec::new()];
-        let (until, mut number) = (Instant::now() + plan.phase, 0);
+        let until = Instant::now() + plan.phase;
+        let mut number = 0;
         while number == 0 || Instant::now() < until {
             // This order keeps work that happens in every other block from favouring one method.
             for method in [0, 1, 1, 0] {

@@ -92,7 +92,8 @@ async fn run_round(
         progress(&format!("{name}: {:.0} commands/s{warning}", work.per_second()));
         work.per_second()
     };
-    let (mut round, mut submit) = (Round::default(), Work::default());
+    let mut round = Round::default();
+    let mut submit = Work::default();
     callers.submit.take_turn(plan, plan.phase, &mut submit).await?;
     clusters.settle().await?;
     round.submit_ops_per_s = report("submit", submit);

@@ -51,7 +51,9 @@ impl Comparison {
         let ratios: Vec<f64> =
             rounds.iter().map(pair).map(|(variant, baseline)| variant / baseline).collect();
         let extreme = |choose: fn(f64, f64) -> f64| ratios.iter().copied().reduce(choose).unwrap_or_default();
-        let (variant, baseline, ratio) = (median(&variants), median(&baselines), median(&ratios));
+        let variant = median(&variants);
+        let baseline = median(&baselines);
+        let ratio = median(&ratios);
         let spread = (extreme(f64::min), extreme(f64::max));
         Self { name, variant, baseline, ratio, spread, goal: None, is_met: None }
     }

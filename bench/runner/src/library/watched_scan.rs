@@ -169,7 +169,8 @@ impl Writer {
     }
 
     async fn latencies_ms(&mut self, duration: Duration) -> Result<Vec<f64>, BenchError> {
-        let (until, mut latencies) = (Instant::now() + duration, Vec::new());
+        let until = Instant::now() + duration;
+        let mut latencies = Vec::new();
         while latencies.is_empty() || Instant::now() < until {
             let started = Instant::now();
             self.add(1).await?;

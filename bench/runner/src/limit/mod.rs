@@ -40,7 +40,8 @@ impl Workload {
     /// Computes the limit for a host with these speeds.
     #[must_use]
     pub fn limit(&self, rates: &HostRates) -> Limit {
-        let (n, per_signature) = (self.n as f64, self.operations_per_signature as f64);
+        let n = self.n as f64;
+        let per_signature = self.operations_per_signature as f64;
         let per_batch = per_signature * self.batch as f64;
         let bytes = self.payload_bytes as f64 + REQUEST_OVERHEAD_BYTES as f64 / per_signature;
         let client_s = rates.sign_s / per_signature;

@@ -71,7 +71,8 @@ fn check(key: &KeyPair, index: usize) -> Check {
 /// Returns the CPU seconds of one call, so that other programs on the machine do not count.
 fn per_round(mut round: impl FnMut()) -> f64 {
     round();
-    let (begun, mut rounds) = (thread_seconds(), 0u64);
+    let begun = thread_seconds();
+    let mut rounds = 0u64;
     loop {
         for _ in 0..8 {
             round();

@@ -46,8 +46,10 @@ impl Callers {
     ) {
         for (caller, (schedule, client)) in schedules.into_iter().zip(self.clients.iter().cycle()).enumerate()
         {
-            let (client, payloads) = (client.clone(), self.payloads.clone());
-            let (recorder, requests) = (Arc::clone(recorder), Arc::clone(&self.requests));
+            let client = client.clone();
+            let payloads = self.payloads.clone();
+            let recorder = Arc::clone(recorder);
+            let requests = Arc::clone(&self.requests);
             let mut made = 0;
             crowd.add(async move {
                 let begin = |intended| {

@@ -126,7 +126,8 @@ impl Worker {
         self.made += self.operations as u64;
         let number = self.number as u64;
         let operations = (first..self.made).map(|created| self.payloads.operation(number, created)).collect();
-        let (session, operations) = (self.key.public_key(), BoundedVec::truncated(operations));
+        let session = self.key.public_key();
+        let operations = BoundedVec::truncated(operations);
         let request =
             sign_request(&*self.key, &self.domain, RequestBody { session, nonce: self.nonce, operations });
         self.nonce = self.nonce.next();
@@ -148,7 +149,8 @@ impl Worker {
         recorder: Arc<Recorder>,
     ) -> impl Future<Output = Result<(), BenchError>> + Send + use<> {
         let request = self.signed_ahead.pop_front().unwrap_or_else(|| self.sign_next());
-        let (client, number) = (self.client.clone(), self.number);
+        let client = self.client.clone();
+        let number = self.number;
         let submission = client.start_signed(request);
         async move {
             match outcome(&client, submission, || recorder.deadline_passed()).await? {

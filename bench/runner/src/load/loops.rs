@@ -80,7 +80,8 @@ pub fn open(
 ) -> io::Result<Vec<Schedule>> {
     let (senders, receivers): (Vec<_>, Vec<_>) =
         (0..clients).map(|_| mpsc::channel(WAITING_STARTS_MAX)).unzip();
-    let (begun, apart) = (Instant::now(), Duration::from_secs_f64(1.0 / starts_per_second));
+    let begun = Instant::now();
+    let apart = Duration::from_secs_f64(1.0 / starts_per_second);
     let run = move || {
         for (number, sender) in (0u64..).zip(senders.iter().cycle()) {
             let intended = begun + Duration::from_secs_f64(number as f64 / starts_per_second);

@@ -66,12 +66,14 @@ async fn client(committee: &CommitteeFile, seed: u64) -> Result<Client, BenchErr
 impl WrittenKeys {
     /// Writes the keys, with operations of `payload_bytes` bytes.
     pub(crate) async fn fill(committee: &CommitteeFile, payload_bytes: usize) -> Result<Self, BenchError> {
-        let (keys, value_bytes) = (KEYS_MAX.min(BYTES_MAX / payload_bytes), payload_bytes - PAYLOAD_MIN);
+        let keys = KEYS_MAX.min(BYTES_MAX / payload_bytes);
+        let value_bytes = payload_bytes - PAYLOAD_MIN;
         let put = |number: &u64| {
             let put = KvOperation::Put { key: key(*number), value: filler(*number, value_bytes) };
             Operation { author: None, query: false, payload: Blob::new(put.encode()).unwrap_or_default() }
         };
-        let (client, mut written_at) = (client(committee, 1).await?, Sequence(0));
+        let client = client(committee, 1).await?;
+        let mut written_at = Sequence(0);
         for envelope in (0..keys as u64).collect::<Vec<_>>().chunks(keys.div_ceil(ENVELOPES)) {
             match outcome(&client, client.start(envelope.iter().map(put).collect()), || ()).await? {
                 Outcome::Committed(committed) => written_at = committed.sequence,

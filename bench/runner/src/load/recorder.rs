@@ -115,7 +115,8 @@ impl Recorder {
             inner.histogram.saturating_record_n(us.max(1), operations as u64);
         }
         if self.keeps_samples && inner.samples.len() < SAMPLES_MAX {
-            let (client, operations) = (client as u32, operations as u32);
+            let client = client as u32;
+            let operations = operations as u32;
             inner.samples.push(Sample {
                 intended_us: self.at(intended),
                 ended_us: self.at(now),

@@ -97,10 +97,12 @@ async fn measure_idle(
     first_commit(cluster, Instant::now()).await?;
     progress("letting the replicas settle");
     tokio::time::sleep(BEFORE_IDLE).await;
-    let (before, begun) = (cluster.usage(), Instant::now());
+    let before = cluster.usage();
+    let begun = Instant::now();
     progress(&format!("measuring for {} s", measured.as_secs()));
     tokio::time::sleep(measured).await;
-    let (used, seconds) = (cluster.usage() - before, begun.elapsed().as_secs_f64());
+    let used = cluster.usage() - before;
+    let seconds = begun.elapsed().as_secs_f64();
     cluster.check()?;
     Ok(IdleReport {
         n: cluster.n(),

@@ -75,7 +75,8 @@ impl ReadsReport {
     pub fn to_text(&self) -> String {
         let Self { n, mode, readers, call, keys, reads, seconds, ops_per_s, writers, cores, .. } = self;
         let Latency { p50, p90, p99, max } = self.latency_ms;
-        let (CpuSeconds { replicas, clients }, (before, after)) = (self.cpu_seconds, self.load_average);
+        let CpuSeconds { replicas, clients } = self.cpu_seconds;
+        let (before, after) = self.load_average;
         let written = format!("written     {:.0} ops/s by {writers} clients\n", self.writes_per_s);
         let text = format!(
             "{n} {mode} replicas, {readers} readers (closed loop, `{call}`), {keys} keys of {} bytes, TLS, every answer checked\n\
@@ -112,7 +113,8 @@ async fn measure(
     progress: Progress<'_>,
 ) -> Result<ReadsReport, BenchError> {
     options.check()?;
-    let (load_before, committee) = (load_average(), cluster.files.committee.clone());
+    let load_before = load_average();
+    let committee = cluster.files.committee.clone();
     progress("writing the keys");
     let keys = WrittenKeys::fill(&committee, options.payload_bytes).await?;
     progress("connecting the clients");
@@ -125,7 +127,8 @@ async fn measure(
     let from = Instant::now() + options.warm_up;
     let until = from + options.measured;
     let [read, written] = [(); 2].map(|()| Arc::new(Recorder::new(from, until)));
-    let (mut crowd, writer_count) = (LoadGenerator::default(), writers.len());
+    let mut crowd = LoadGenerator::default();
+    let writer_count = writers.len();
     for writer in writers {
         crowd.add(writer.run(Schedule::Closed(until), options.in_flight, Arc::clone(&written)));
     }
@@ -133,15 +136,18 @@ async fn measure(
         crowd.add(keys.read(client.clone(), reader, plan.call, until, Arc::clone(&read)));
     }
     work_until(from, &mut crowd, cluster, &written, &|_| progress("warming up")).await?;
-    let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
+    let replicas_before = cluster.usage();
+    let clients_before = Usage::of_this_process();
     let breakdown_before = Breakdown::of(cluster.pids());
     let notify = |_| progress(&format!("{} answers read", read.count()));
     work_until(until, &mut crowd, cluster, &written, &notify).await?;
-    let (replicas, clients) = (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
+    let replicas = cluster.usage() - replicas_before;
+    let clients = Usage::of_this_process() - clients_before;
     let breakdown = Breakdown::of(cluster.pids());
     crowd.finish().await?;
     cluster.check()?;
-    let (reads, seconds) = (read.count(), options.measured.as_secs_f64());
+    let reads = read.count();
+    let seconds = options.measured.as_secs_f64();
     let cpu = CpuSeconds { replicas: replicas.cpu_seconds, clients: clients.cpu_seconds };
     Ok(ReadsReport {
         n: cluster.n(),

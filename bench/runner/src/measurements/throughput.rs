@@ -64,7 +64,8 @@ async fn measure(
     let from = Instant::now() + options.warm_up;
     let until = from + options.measured;
     let recorder = Arc::new(Recorder::new(from, until));
-    let (schedules, mut crowd) = (schedules(options, until)?, LoadGenerator::default());
+    let schedules = schedules(options, until)?;
+    let mut crowd = LoadGenerator::default();
     if let Some(callers) = &callers {
         callers.start(schedules, options.max_in_flight(), &recorder, &mut crowd);
     } else {
@@ -75,7 +76,8 @@ async fn measure(
     work_until(from, &mut crowd, cluster, &recorder, &|_| progress("warming up")).await?;
     let requests_before = callers.as_ref().map_or(0, Callers::requests);
     let blocks_before = blocks(cluster).await;
-    let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
+    let replicas_before = cluster.usage();
+    let clients_before = Usage::of_this_process();
     let breakdown_before = Breakdown::of(cluster.pids());
     let folder = cluster.files.folder.clone();
     let sampler = options.kinds.then(|| Sampler::start(cluster.pids(), options.measured, &folder));
@@ -84,7 +86,8 @@ async fn measure(
     let per_signature = callers.as_ref().map_or(options.signatures.operations(), |callers| {
         mean(recorder.count(), callers.requests() - requests_before)
     });
-    let (replicas, clients) = (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
+    let replicas = cluster.usage() - replicas_before;
+    let clients = Usage::of_this_process() - clients_before;
     let breakdown = Breakdown::of(cluster.pids());
     let blocks = blocks(cluster).await.saturating_sub(blocks_before);
     let samples = sampler.map(|sampler| sampler.and_then(Sampler::finish));
@@ -165,7 +168,8 @@ fn report(
         batch: counted.batch,
     };
     let limit = work.limit(rates);
-    let (committed, seconds) = (counted.recorder.count(), options.measured.as_secs_f64());
+    let committed = counted.recorder.count();
+    let seconds = options.measured.as_secs_f64();
     let ops_per_s = committed as f64 / seconds;
     let cpu = CpuSeconds { replicas: counted.replicas.cpu_seconds, clients: counted.clients.cpu_seconds };
     ThroughputReport {

@@ -85,7 +85,9 @@ pub struct ThroughputReport {
 /// A line for each kind of work.
 pub(super) fn describe_costs(costs: &[Cost]) -> String {
     let line = |cost: &Cost| {
-        let (work, us, system) = (cost.work, cost.us(), cost.system_us);
+        let work = cost.work;
+        let us = cost.us();
+        let system = cost.system_us;
         format!("            {us:7.1} us {work} ({system:.1} of it in the kernel)\n")
     };
     costs.iter().map(line).collect()

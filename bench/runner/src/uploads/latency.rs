@@ -57,7 +57,8 @@ impl LatencyReport {
     /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
-        let (size, rate) = (self.file_mib, self.uplink_mbit);
+        let size = self.file_mib;
+        let rate = self.uplink_mbit;
         let mut text =
             format!("{size} MiB to the leader, with uplinks of {rate} Mbit/s that queue {QUEUE_MS} ms");
         for (name, [idle, busy]) in [("replicas", &self.slow_replicas), ("client", &self.slow_client)] {
@@ -72,7 +73,8 @@ impl LatencyReport {
                      for {seconds:.0} s; {view_changes} view changes"
                 );
             }
-            let (idle, busy) = (idle.latency_ms, busy.latency_ms);
+            let idle = idle.latency_ms;
+            let busy = busy.latency_ms;
             let [p50, p90, p99] = [busy.p50 - idle.p50, busy.p90 - idle.p90, busy.p99 - idle.p99];
             let _ = write!(text, "\n  added   p50 {p50:.0} ms, p90 {p90:.0} ms, p99 {p99:.0} ms");
         }
@@ -91,7 +93,8 @@ pub fn latency<'a>(
     progress: Progress<'a>,
 ) -> MeasurementFuture<'a, LatencyReport> {
     Box::pin(async move {
-        let (people, file) = (people(cluster, chat).await?, random_file(file_mib));
+        let people = people(cluster, chat).await?;
+        let file = random_file(file_mib);
         cluster.watch().await?;
         let run = Run { cluster, people, chat, blobs, file, uplink_mbit };
         let count = cluster.n();
@@ -140,15 +143,18 @@ impl Run<'_> {
     ) -> Result<Phase, BenchError> {
         let view_before = self.cluster.view(&[]).await?;
         slow_hosts.clone().try_for_each(|host| limit_uplink(host, self.uplink_mbit))?;
-        let (recorder, started) = (Arc::new(Recorder::with_samples()), Instant::now());
-        let (mut schedule, mut messages) = (tokio::time::interval(MESSAGE_INTERVAL), JoinSet::new());
+        let recorder = Arc::new(Recorder::with_samples());
+        let started = Instant::now();
+        let mut schedule = tokio::time::interval(MESSAGE_INTERVAL);
+        let mut messages = JoinSet::new();
         let mut work = std::pin::pin!(work);
         for (person, _) in self.people.iter().cycle() {
             let due = tokio::select! {
                 done = &mut work => { done?; break }
                 due = schedule.tick() => due.into_std(),
             };
-            let (person, recorder) = (person.clone(), Arc::clone(&recorder));
+            let person = person.clone();
+            let recorder = Arc::clone(&recorder);
             let message = (self.chat.say)(ROOM, "a message that shares the link with an upload");
             messages.spawn(async move {
                 execute(&person, message).await.map(|_| recorder.committed(0, due, Instant::now(), 1))

@@ -32,7 +32,8 @@ pub struct BlobOperations {
 
 /// Returns `mib` MiB of bytes that no file system can compress.
 fn random_file(mib: usize) -> Arc<[u8]> {
-    let (mut random, mut bytes) = (Random::new(1), vec![0; mib << 20]);
+    let mut random = Random::new(1);
+    let mut bytes = vec![0; mib << 20];
     bytes.chunks_exact_mut(8).for_each(|word| word.copy_from_slice(&random.next().to_le_bytes()));
     bytes.into()
 }
@@ -60,7 +61,8 @@ async fn reserve(
         .map_err(|error| BenchError::Option { option: "--upload", hint: error.to_string() })?;
     let reserved = execute(client, (operations.reserve)(ROOM, manifest.digest(), manifest.size())).await?;
     let id = BlobId::new(reserved.sequence, reserved.position, manifest.digest());
-    let (key, clients) = (Arc::clone(key), Domain::clients(&client.committee().committee.cluster_id()));
+    let key = Arc::clone(key);
+    let clients = Domain::clients(&client.committee().committee.cluster_id());
     let access = move || (operations.access)(&key, &clients, id);
     Ok((id, client.upload_blob(id, manifest, Cursor::new(Arc::clone(file)), access)))
 }

@@ -74,8 +74,10 @@ pub fn speed<'a>(
     progress: Progress<'a>,
 ) -> MeasurementFuture<'a, SpeedReport> {
     Box::pin(async move {
-        let (people, file) = (people(cluster, chat).await?, random_file(file_mib));
-        let (mut report, load_before) = (SpeedReport { file_mib, ..SpeedReport::default() }, load_average());
+        let people = people(cluster, chat).await?;
+        let file = random_file(file_mib);
+        let mut report = SpeedReport { file_mib, ..SpeedReport::default() };
+        let load_before = load_average();
         let memory_before: Vec<f64> = cluster.pids().map(|pid| Usage::of([pid]).rss_mib).collect();
         for (round, person) in (1..=ROUNDS).zip(&people) {
             progress(&format!("round {round} of {ROUNDS}"));

@@ -92,7 +92,8 @@ fn recovery_after_an_attack_ends_when_the_median_latency_is_back_to_normal() {
 
 #[test]
 fn the_worst_served_user_is_compared_with_its_own_baseline() {
-    let (baseline, attack) = (Span::new(0, 2 * S), Span::new(2 * S, 4 * S));
+    let baseline = Span::new(0, 2 * S);
+    let attack = Span::new(2 * S, 4 * S);
     let starved =
         even(2 * S, 4 * S, 0).into_iter().filter(|sample| sample.client != 3 || sample.ended_us < 3 * S);
     let samples = [even(0, 2 * S, 0), starved.collect()].concat();
@@ -196,8 +197,10 @@ fn report() -> AttackReport {
     let all = rows::all();
     let mut rows: Vec<RowReport> = all.iter().map(|row| RowReport::of(row, 1000.0)).collect();
     for row in &mut rows {
-        (row.kept, row.verdict) = (0.97, GoalResult::Passed);
-        (row.series, row.series_attack) = (vec![1000.0, 400.0, 1000.0], (1, 2));
+        row.kept = 0.97;
+        row.verdict = GoalResult::Passed;
+        row.series = vec![1000.0, 400.0, 1000.0];
+        row.series_attack = (1, 2);
     }
     rows[0].remarks.push("the host lacks nft | tc".to_owned());
     rows[0].judge(&all[0].goal);

@@ -178,7 +178,8 @@ fn costs_cover_the_interval_and_are_sorted_by_size() {
         let stat = std::fs::read_to_string("/proc/thread-self/stat").expect("of this thread");
         cpu_seconds_of_stat(&stat).expect("its processor time")
     };
-    let (before, begun) = (Breakdown::of([]), worked_s());
+    let before = Breakdown::of([]);
+    let begun = worked_s();
     while worked_s() < begun + 0.1 {
         std::hint::black_box((0..1_000u64).sum::<u64>());
     }

@@ -77,8 +77,8 @@ fn a_history_that_is_too_short_to_discard_blocks_says_so() {
 #[test]
 fn a_quick_run_never_replaces_a_full_one() {
     let folder = tempfile::tempdir().unwrap();
-    let (whole, short) =
-        (record(&Plan::full(), ScalingSeries::Members), record(&Plan::quick(), ScalingSeries::Members));
+    let whole = record(&Plan::full(), ScalingSeries::Members);
+    let short = record(&Plan::quick(), ScalingSeries::Members);
     short.keep(folder.path(), ScalingSeries::Members).unwrap();
     assert_eq!(Record::all(folder.path()).unwrap(), Records::from([(ScalingSeries::Members, short.clone())]));
     whole.keep(folder.path(), ScalingSeries::Members).unwrap();

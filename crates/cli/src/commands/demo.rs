@@ -79,7 +79,8 @@ impl Demo {
             // Start over with as many replicas as the committee had, even if one's directory is
             // missing.
             let committee = self.home_dir.committee()?.committee;
-            let (listen_addrs, homes) = (home_dir.listen_addresses(None)?, home_dir.numbered_replica_dirs());
+            let listen_addrs = home_dir.listen_addresses(None)?;
+            let homes = home_dir.numbered_replica_dirs();
             let first = homes.first().zip(listen_addrs.first());
             let port = first.and_then(|((id, _), listen_addr)| {
                 listen_addr.http.port().checked_sub(u16::try_from(*id).ok()?)
@@ -91,8 +92,11 @@ impl Demo {
                 note(&format!("{reason}. The demo continues with its existing data"));
                 continue;
             }
-            (self.replicas, self.mode) = (Some(committee.members.len()), Some(committee.mode.into()));
-            (self.port, self.app, self.from) = (port, app, None);
+            self.replicas = Some(committee.members.len());
+            self.mode = Some(committee.mode.into());
+            self.port = port;
+            self.app = app;
+            self.from = None;
             note("restarting the demo with an empty chat and new keys");
         }
         Ok(())
@@ -154,7 +158,8 @@ impl Demo {
     /// Checks that the existing directory contains a cluster that matches the requested size, mode
     /// and snapshot.
     fn check_cluster(&self, home_dir: &ClusterDir) -> Result<(), Failure> {
-        let (home, committee) = (self.home_dir.path().display(), self.home_dir.committee()?.committee);
+        let home = self.home_dir.path().display();
+        let committee = self.home_dir.committee()?.committee;
         let members = committee.members.len();
         if home_dir.homes().is_empty() {
             return Err(Failure::usage(format!(
@@ -163,7 +168,8 @@ impl Demo {
             )));
         }
         if let Some(asked) = self.mode.map(Mode::from).filter(|asked| *asked != committee.mode) {
-            let (here, asked) = (committee.mode.name(), asked.name());
+            let here = committee.mode.name();
+            let asked = asked.name();
             return Err(Failure::usage(format!(
                 "{home} contains a {here} cluster, and --mode applies only to a new demo. Omit --mode, \
                  or choose another --home for a {asked} cluster. To change this demo's mode, start it, and run \

@@ -45,7 +45,8 @@ pub(crate) struct Join {
 
 impl Join {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let (link, home_dir) = (self.link.join(" "), HomeDir::new(self.home));
+        let link = self.link.join(" ");
+        let home_dir = HomeDir::new(self.home);
         let replicas: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
         runtime()?.block_on(set_up_dir(&home_dir, &link, &replicas, &self.relays, self.accept_successor))?;
         let is_default = HomeDir::for_clients().home == home_dir.home;

@@ -92,8 +92,8 @@ impl Get {
         let client = connect(&self.home_dir, None).await?;
         let answered = client.query_stale(KvQuery::Get { key: self.key.clone().into() }.encode()).await?;
         let KvAnswer::Value(value) = parse(&answered.answer)? else { return Err(wrong_application()) };
-        let (shown, sequence) =
-            (value.as_deref().map(to_json_value), self.home_dir.origin().number_of(answered.sequence));
+        let shown = value.as_deref().map(to_json_value);
+        let sequence = self.home_dir.origin().number_of(answered.sequence);
         let result = json!({"key": self.key, "value": shown, "sequence": sequence.0});
         match &value {
             // In text mode, a script must be able to tell a missing key from an empty value.

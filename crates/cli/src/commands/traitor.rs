@@ -89,7 +89,8 @@ impl Traitor {
                 "only the replicas of a demo can be made to lie. Start one with `outvote demo`",
             ));
         }
-        let (liar, name) = (ReplicaId(self.id), self.behaviour.name());
+        let liar = ReplicaId(self.id);
+        let name = self.behaviour.name();
         let is_trusted_mode = file.committee.mode == Mode::Federated;
         if is_trusted_mode && self.behaviour != Behaviour::Honest {
             note(&format!(

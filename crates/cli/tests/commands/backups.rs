@@ -79,7 +79,8 @@ fn each_damage_is_named(stage: &Stage) {
     let root = stage.path("backup");
     assert_mode(&root, 0o700);
     for path in files_in(&root) {
-        let (whole, name) = (fs::read(&path).unwrap(), path.to_str().unwrap());
+        let whole = fs::read(&path).unwrap();
+        let name = path.to_str().unwrap();
         assert_mode(&path, 0o600);
         assert!(!name.contains("/log/") && !name.ends_with(".redb"), "a backup has no voting state: {name}");
         let Some((_, shorter)) = whole.split_last() else { continue };
@@ -103,8 +104,10 @@ fn each_damage_is_named(stage: &Stage) {
 
 /// Changes one byte of a file, and corrects the checksums as a forger would.
 fn forgery_is_refused(stage: &Stage, name: &str, offset: fn(&[u8]) -> usize, reason: &str) {
-    let (path, index_path) = (generation(stage).join(name), stage.path("backup/backup.index"));
-    let (whole, index) = (fs::read(&path).unwrap(), fs::read_to_string(&index_path).unwrap());
+    let path = generation(stage).join(name);
+    let index_path = stage.path("backup/backup.index");
+    let whole = fs::read(&path).unwrap();
+    let index = fs::read_to_string(&index_path).unwrap();
     let mut forged = whole.clone();
     forged[offset(&whole)] ^= 1;
     let checksum = |bytes: &[u8]| Digest::of_parts(&[&[0; 32], bytes]).to_hex();
@@ -149,7 +152,8 @@ fn back_up_under_load(stage: &Stage, save: &str) {
     until("backups start from two checkpoints", PATIENCE, || {
         std::thread::scope(|scope| {
             scope.spawn(|| (0..4).for_each(|_| drop(json(stage, "chat send lobby hello --home net"))));
-            let (saved, verified) = (json(stage, save), json(stage, &manual_command("backup verify")));
+            let saved = json(stage, save);
+            let verified = json(stage, &manual_command("backup verify"));
             assert!(saved == verified && saved["state_certified"] == true, "{saved} {verified}");
             checkpoints.extend(saved["checkpoint"].as_u64());
         });
@@ -173,7 +177,8 @@ fn only_new_blobs_are_copied_and_deleted_ones_leave(stage: &Stage, save: &str) -
             .map(|path| (fs::metadata(&path).unwrap().modified().unwrap(), path))
             .collect::<Vec<_>>()
     };
-    let (kept, first) = (send("kept", 1), stored());
+    let kept = send("kept", 1);
+    let first = stored();
     json(stage, &format!("chat delete lobby {} --home net", send("deleted", 2)));
     until("the deleted file leaves", PATIENCE, || (json(stage, save)["blobs"] == 1).then_some(()));
     assert_eq!(stored(), first);
@@ -271,10 +276,11 @@ fn unsuitable_directories_are_refused(stage: &Stage, home: &str) {
 #[test]
 #[ignore = "slow"]
 fn a_backup_has_every_block_of_a_young_stopped_or_moved_cluster_and_survives_interruptions() {
-    let (stage, home) = (Stage::new(PROGRAM), "one/replica-0");
+    let stage = Stage::new(PROGRAM);
+    let home = "one/replica-0";
     let put = |net: &str, key: &str| stage.done(&["kv", "put", key, "value", "--home", net]);
-    let (save, doctor) =
-        (format!("backup backup --home {home}"), || stage.run(&["doctor", "--home", home]).out);
+    let save = format!("backup backup --home {home}");
+    let doctor = || stage.run(&["doctor", "--home", home]).out;
     testnet(&stage, "-o one --mode federated -n 1 --app kv --checkpoint-interval 8");
     assert!(doctor().contains("no backup is known"));
     assert_eq!(json(&stage, &save)["block"], 0);
@@ -303,7 +309,8 @@ fn a_backup_has_every_block_of_a_young_stopped_or_moved_cluster_and_survives_int
     fs::create_dir(&copy).unwrap();
     json(&stage, &save);
     assert!(copy.exists(), "the owner's own files stay");
-    let (previous, index) = (generation(&stage), stage.path("backup/backup.index"));
+    let previous = generation(&stage);
+    let index = stage.path("backup/backup.index");
     fs::rename(&index, stage.path("index")).unwrap();
     kill_during_backup(&stage, home);
     fs::rename(stage.path("index"), index).unwrap();

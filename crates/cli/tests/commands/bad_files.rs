@@ -109,7 +109,8 @@ fn a_public_identity_file_is_accepted_whole_or_reported_as_invalid() {
     let stage = Stage::new(PROGRAM);
     let mut parts = Vec::new();
     for id in 0..4 {
-        let (home, address) = (format!("home-{id}"), format!("127.0.0.1:{}", 4100 + id));
+        let home = format!("home-{id}");
+        let address = format!("127.0.0.1:{}", 4100 + id);
         let part = stage.json(&["init", "--home", &home, "--address", &address]);
         fs::write(stage.path(&format!("{id}.json")), part.to_string()).unwrap();
         parts.push(part);

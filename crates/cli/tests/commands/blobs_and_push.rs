@@ -69,7 +69,8 @@ fn subscribe_to_unlisted_host(demo: &Demo) {
 }
 
 fn problems_are_reported(stage: &Stage) {
-    let (missing, full) = (format!("replica 1: {MISSING}"), "replica 1: its disk is nearly full");
+    let missing = format!("replica 1: {MISSING}");
+    let full = "replica 1: its disk is nearly full";
     until_printed(stage, "status --home demo", 0, &[&missing, full]);
     let push = "notifications through an unlisted push service fail for 1 device(s) (endpoint-not-allowed)";
     until_printed(stage, "doctor --home demo", 1, &[MISSING, "FAIL  replica 1: blobs", "push.hosts", push]);

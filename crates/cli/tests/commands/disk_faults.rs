@@ -19,7 +19,8 @@ const MESSAGES_MAX: usize = 200;
 pub(crate) fn start_traced(stage: &Stage, home: &str, inject: &str) -> Running {
     let mut traced = Command::new("strace");
     let calls = inject.split(':').next().unwrap();
-    let (trace, inject) = (format!("trace={calls}"), format!("inject={inject}"));
+    let trace = format!("trace={calls}");
+    let inject = format!("inject={inject}");
     traced.args(["-f", "-qq", "-o", &format!("{home}/calls.txt"), "-e", &trace, "-e", &inject]);
     traced.arg(PROGRAM).args(["start", "--with-parent", "--home", home]);
     traced.current_dir(stage.folder.path()).env_remove("OUTVOTE_HOME");

@@ -186,7 +186,8 @@ fn imports_under_her_own_name(stage: &Stage) {
 #[test]
 #[ignore = "slow"]
 fn a_released_chat_becomes_invitation_only_without_locking_out_existing_users() {
-    let (stage, release) = (with_snapshot(), second_release());
+    let stage = with_snapshot();
+    let release = second_release();
     let (_running, port) = start(&stage, &["--from", "chat.snapshot"]);
     let old = unpacked(&release, "demo");
     fs::create_dir_all(stage.path("net/client/identities")).unwrap();

@@ -101,7 +101,8 @@ fn queries(key: PublicKey) -> Vec<ChatQuestion> {
         own_rooms(),
     ];
     for room in [OPEN, CLOSED] {
-        let (room, reader) = (|| room.to_string(), Some(key));
+        let room = || room.to_string();
+        let reader = Some(key);
         all.extend([
             ChatQuestion::Room { room: room() },
             ChatQuestion::Head { room: room() },
@@ -124,7 +125,8 @@ fn own_rooms() -> ChatQuestion {
 
 /// The lines of a stream up to the first that has this in it.
 fn hear(stream: &mut BufReader<TcpStream>, words: &str) -> String {
-    let (mut heard, end) = (String::new(), std::time::Instant::now() + PATIENCE);
+    let mut heard = String::new();
+    let end = std::time::Instant::now() + PATIENCE;
     loop {
         let from = heard.len();
         assert!(stream.read_line(&mut heard).unwrap() > 0 && std::time::Instant::now() < end, "{heard}");
@@ -151,7 +153,8 @@ fn of_all_routes(port: u16, key: PublicKey, asked: &[ChatQuestion], blocks: u64)
             told.extend([OPEN, CLOSED].map(|room| get(port, &(path.replace("{room}", room) + query)).1));
         }
         for value in encoded().filter(|_| methods["post"].is_object()) {
-            let (kind, body) = ("Content-Type: application/json\r\n", json!({"question": value}));
+            let kind = "Content-Type: application/json\r\n";
+            let body = json!({"question": value});
             told += &answer(request(port, &format!("POST {path}"), kind, &body.to_string())).1;
         }
     }
@@ -161,7 +164,8 @@ fn of_all_routes(port: u16, key: PublicKey, asked: &[ChatQuestion], blocks: u64)
 async fn responses(client: &Client, asked: &[ChatQuestion]) -> Vec<u8> {
     let mut queries = tokio::task::JoinSet::new();
     for query in asked {
-        let (client, query) = (client.clone(), query.encode());
+        let client = client.clone();
+        let query = query.encode();
         queries.spawn(async move { encode(&client.query_stale(query).await.unwrap().answer) });
     }
     queries.join_all().await.concat()
@@ -187,7 +191,8 @@ fn a_stranger_learns_no_name_room_or_message_on_any_port() {
     let clients = Domain::clients(&file.committee.cluster_id());
     chat(&stage, "net", &["register", OWNER]);
     let owner = stage.path(&format!("net/client/identities/{OWNER}.key"));
-    let (owner, eve) = (KeyFile::load(&owner, KeyRole::Client).unwrap(), KeyPair::from_seed([3; 32]));
+    let owner = KeyFile::load(&owner, KeyRole::Client).unwrap();
+    let eve = KeyPair::from_seed([3; 32]);
     let signed = |by: &KeyPair, query: &ChatQuestion| query.signed(by, &clients, WallTime(u64::MAX));
     let [hers, eves] = [&owner, &eve].map(|by| hex::encode(signed(by, &own_rooms()).encode()));
     until("this replica knows her", PATIENCE, || {
@@ -208,7 +213,8 @@ fn a_stranger_learns_no_name_room_or_message_on_any_port() {
     runtime.block_on(commit(&file, &owner, create));
     all_reach_each_other(&stage, "net");
     talk(&stage);
-    let (digest, data) = (outvote::Digest::of(b"kinkajou"), Blob::new(b"kinkajou".into()).unwrap());
+    let digest = outvote::Digest::of(b"kinkajou");
+    let data = Blob::new(b"kinkajou".into()).unwrap();
     let piece = ChatOperation::PutPiece { room: OPEN.into(), file: digest, size: 8, number: 0, data };
     runtime.block_on(commit(&file, &owner, piece));
     only_users_download_a_blob(&stage, port, [&owner, &eve], &clients);
@@ -250,8 +256,8 @@ async fn loses_her_device(
     (owner, chain): (&KeyPair, &Chain),
     events: &mut BufReader<TcpStream>,
 ) {
-    let (next, clients) =
-        (Arc::new(KeyPair::from_seed([4; 32])), Domain::clients(&file.committee.cluster_id()));
+    let next = Arc::new(KeyPair::from_seed([4; 32]));
+    let clients = Domain::clients(&file.committee.cluster_id());
     let send = async |nonce: u64, author: &KeyPair, operation: ChatOperation| {
         let plain = Operation { author: None, query: false, payload: Blob::new(operation.encode()).unwrap() };
         let author = Some(sign_author(author, &clients, &next.public_key(), Nonce(nonce), 0, &plain).into());

@@ -35,7 +35,8 @@ fn an_idle_chat_erases_a_deleted_message_with_its_edit_and_its_file_while_a_memb
     let chat = |arguments: &[&str]| stage.json(&[&["chat"], arguments, &["--home", HOMES[0]]].concat());
     chat(&["register", "ada"]);
     chat(&["send", "lobby", "this stays"]);
-    let (text, file) = (SECRET.repeat(2), format!("{SECRET}{SECRET}.txt"));
+    let text = SECRET.repeat(2);
+    let file = format!("{SECRET}{SECRET}.txt");
     std::fs::write(stage.path(&file), SECRET.repeat(150_000)).unwrap();
     let sent = [chat(&["send", "lobby", &text]), chat(&["send", "lobby", "--file", &file])]
         .map(|sent| sent["index"].to_string());
@@ -65,7 +66,8 @@ fn an_idle_chat_erases_a_deleted_message_with_its_edit_and_its_file_while_a_memb
 
 #[test]
 fn only_a_chat_that_this_release_founds_forgets_by_default() {
-    let (chat, days) = (outvote_chat::Chat, Duration::from_hours(30 * 24));
+    let chat = outvote_chat::Chat;
+    let days = Duration::from_hours(30 * 24);
     assert_eq!(chat.forget_after(chat.newest_rules().unwrap()), Some(days));
     assert!((1..=8).all(|rules| chat.forget_after(rules).is_none()));
 }

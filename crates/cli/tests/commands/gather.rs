@@ -121,7 +121,8 @@ fn check_that_swaps_get_no_consent(founder: &Machine<'_>, friends: [&Machine<'_>
 /// Members with host addresses may run a program that cannot dial a key address.
 fn check_that_a_key_address_asks_for_an_upgrade(inviter: &Machine<'_>) {
     let inviting = inviter.terminal(&["gather", "--invite", "--home", inviter.name]);
-    let (token, eve) = (token_on(&inviting), Machine::new(inviter.stage, "eve"));
+    let token = token_on(&inviting);
+    let eve = Machine::new(inviter.stage, "eve");
     let arguments = format!(
         "gather {token} --home eve --listen {} --http {} --relays none --no-mdns --no-port-mapping",
         eve.address, eve.http
@@ -161,7 +162,8 @@ fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
 
     // Kill the founder and one friend at the question, and another friend after the answer.
     let [at_ben, at_cy, at_dee] = at_friends;
-    let (at_ada, at_cy) = (ada.kill_and_resume(at_ada), cy.kill_and_resume(at_cy));
+    let at_ada = ada.kill_and_resume(at_ada);
+    let at_cy = cy.kill_and_resume(at_cy);
     for terminal in [&at_ben, &at_cy, &at_dee] {
         answer(terminal, FOUR_CODES, "y");
         terminal.until_shown("Confirmed.");
@@ -201,7 +203,8 @@ fn the_defaults_start_three_crash_tolerant_replicas_and_a_fourth_makes_them_byza
     let [ada, ben, cy, dee] = ["ada", "ben", "cy", "dee"].map(|name| Machine::new(&stage, name));
     let at_ada = ada.gather(&[]);
     let token = token_on(&at_ada);
-    let (at_ben, mut at_cy) = (ben.gather(&[&token]), cy.gather(&[&token]));
+    let at_ben = ben.gather(&[&token]);
+    let mut at_cy = cy.gather(&[&token]);
     answer(&at_ada, "press Enter to start with three", "");
     answer(&at_ada, "Start with three machines? [y/N]", "y");
     let question = "Did 3 different people read out exactly these codes?";
@@ -211,8 +214,8 @@ fn the_defaults_start_three_crash_tolerant_replicas_and_a_fourth_makes_them_byza
     // H29: neither a "no" nor a script that expects something else lets the machine join.
     answer(&at_cy, question, "n");
     assert_eq!(at_cy.ended(), Some(1));
-    let (expected, swapped) =
-        (format!("{},{}", ada.code(), ben.code()), format!("{},{}", ada.code(), "0".repeat(12)));
+    let expected = format!("{},{}", ada.code(), ben.code());
+    let swapped = format!("{},{}", ada.code(), "0".repeat(12));
     for (more, code, reason) in [
         (&["--expect", &swapped][..], 1, "the codes are not the ones that you expected"),
         (&["--expect", &expected, "--mode", "byzantine"], 1, "the mode federated instead of byzantine"),

@@ -45,8 +45,8 @@ fn a_member_is_offered_a_service_and_may_decline() {
     let stage = machine("unused", &["systemctl"]);
     stage.testnet("net");
     let path = stage.path("bin");
-    let (arguments, environment): (Vec<_>, _) =
-        (GATHER.split(' ').collect(), [("PATH", path.to_str().unwrap())]);
+    let arguments: Vec<_> = GATHER.split(' ').collect();
+    let environment = [("PATH", path.to_str().unwrap())];
     let terminal = Terminal::start_with(&stage, Some((100, 400)), &arguments, &environment);
     answer(&terminal, "Keep the replica running after you log out, and start it at boot? [Y/n]", "n");
     terminal.until_shown(KEEP_RUNNING);

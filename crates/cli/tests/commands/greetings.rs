@@ -102,7 +102,8 @@ fn a_replica_prints_its_address_once_it_is_serving() {
     let greeting = replica.greeting();
     assert_eq!((&greeting["id"], &greeting["home"]), (&2.into(), &home.into()));
     assert_eq!(greeting["pid"], replica.0.0.id());
-    let (address, http) = (format!("127.0.0.1:{}", port + 102), format!("http://127.0.0.1:{}", port + 2));
+    let address = format!("127.0.0.1:{}", port + 102);
+    let http = format!("http://127.0.0.1:{}", port + 2);
     assert_eq!((&greeting["address"], &greeting["http"]), (&address.into(), &http.into()));
     std::net::TcpStream::connect(("127.0.0.1", port + 2)).unwrap();
     assert_eq!(replica.stop(), Some(0));

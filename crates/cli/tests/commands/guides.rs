@@ -75,14 +75,16 @@ impl Walkthrough {
             ("every friend", "gathers") => self.join(code),
             ("every member", "service") => {
                 let setting = |key: &str| code.lines().find_map(|line| line.strip_prefix(key)).unwrap();
-                let (umask, user, command) = (setting("UMask="), setting("User="), setting("ExecStart="));
+                let umask = setting("UMask=");
+                let user = setting("User=");
+                let command = setting("ExecStart=");
                 self.start_replicas(&format!("cd /\numask {umask}\nsudo -u {user} {command}"));
             }
             (name, "") => self.run(name, code),
             (name, "configuration") => {
                 let (section, setting) = code.trim().split_once('\n').unwrap();
-                let (key, file) =
-                    (setting.split(' ').next().unwrap(), format!("{}/config/config.toml", self.home));
+                let key = setting.split(' ').next().unwrap();
+                let file = format!("{}/config/config.toml", self.home);
                 let section = section.trim_matches(['[', ']']);
                 self.run(name, &format!("sed -i -e '/^{key} /d' -e '/^\\[{section}\\]/a {setting}' {file}"));
             }
@@ -181,8 +183,8 @@ impl Walkthrough {
             for (file, from, to) in
                 [(format!("{name}.json"), *name, "ada"), ("committee.toml".into(), "ada", name)]
             {
-                let (source, target) =
-                    (path(self.network.host(from), &file), path(self.network.host(to), &file));
+                let source = path(self.network.host(from), &file);
+                let target = path(self.network.host(to), &file);
                 if source.exists() {
                     fs::copy(source, target).unwrap();
                 }

@@ -179,7 +179,8 @@ fn an_inaccessible_replica_directory_is_not_reported_as_empty() {
 #[test]
 #[ignore = "slow"]
 fn only_one_concurrent_testnet_command_succeeds_and_its_replicas_belong_together() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports().to_string();
     let arguments = ["testnet", "-o", "net", "--starting-port", &port];
     let make = |_| stage.command(&arguments).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
     let making: Vec<_> = (0..4).map(make).collect();

@@ -66,7 +66,8 @@ impl Network {
         for (index, name) in names.iter().enumerate() {
             let mut host = Host::new(&directory.path().join(name), &HOST_NAMESPACES);
             host.try_run(PRIVATE_SYSTEM).map_err(|_| "overlay file systems")?;
-            let (pid, address) = (host.shell.id(), address(index));
+            let pid = host.shell.id();
+            let address = address(index);
             switch.run(&format!(
                 "ip link add to-{name} type veth peer name eth0 netns {pid}\nip link set to-{name} master bridge0 up"
             ));

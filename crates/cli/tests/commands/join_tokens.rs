@@ -154,9 +154,11 @@ struct Stranger {
 
 impl Stranger {
     fn new(number: u16) -> Self {
-        let (key, link) = (Ed25519::new(KeyPair::generate().unwrap()), KeyPair::generate().unwrap());
+        let key = Ed25519::new(KeyPair::generate().unwrap());
+        let link = KeyPair::generate().unwrap();
         let member = Member { consensus_key: key.public_key(), link_key: link.public_key() };
-        let (address, name) = (format!("127.0.0.1:{}", 1 + number), format!("stranger{number}"));
+        let address = format!("127.0.0.1:{}", 1 + number);
+        let name = format!("stranger{number}");
         Self { key, identity: Learner { member, address, http: String::new(), name } }
     }
 
@@ -204,7 +206,8 @@ fn a_token_alone_reads_nothing_and_gives_no_vote() {
     let mut invalid = Stranger::new(9);
     invalid.identity.name = "\u{1b}[2J".into();
     assert_eq!(apply(invalid.request(&token)), refusal(JoinRefusal::InvalidIdentity));
-    (invalid.identity.name, invalid.identity.member.link_key) = (String::new(), token.inviter);
+    invalid.identity.name = String::new();
+    invalid.identity.member.link_key = token.inviter;
     assert_eq!(apply(invalid.request(&token)), refusal(JoinRefusal::InvalidIdentity));
     let mut altered = strangers[0].request(&token);
     altered.applicant.as_mut().unwrap().applicant.name = Blob::new(b"ben".to_vec()).unwrap();

@@ -62,7 +62,8 @@ fn a_link_is_enough_to_join_after_it_is_reformatted_or_the_members_change() {
 
 // H30, H32
 fn a_later_link_names_its_committee(stage: &Stage) {
-    let (link, current) = (invite(stage, "net/replica-2", "hut"), committee_in(stage, "gus"));
+    let link = invite(stage, "net/replica-2", "hut");
+    let current = committee_in(stage, "gus");
     let anchor = Anchor::of(&current.committee);
     assert_eq!(Anchor::from_hints(&Invitation::hints_in(&link)), Some(anchor));
     let mut unknown = anchor;
@@ -121,7 +122,8 @@ fn a_wrong_clock_does_not_change_the_lifetime(stage: &Stage) {
         return cannot_be_done_here("a_wrong_clock_does_not_change_the_lifetime", "libfaketime");
     };
     for offset in ["-2h", "+2h"] {
-        let (earliest, label) = (now_us() + HOUR_US, format!("clock {offset}"));
+        let earliest = now_us() + HOUR_US;
+        let label = format!("clock {offset}");
         let mut invite = stage.command(&[
             "chat",
             "invite",
@@ -147,7 +149,8 @@ fn a_wrong_clock_does_not_change_the_lifetime(stage: &Stage) {
 
 /// The first member claims that all others are at ports where nothing listens.
 fn start_with_false_addresses(stage: &Stage, port: u16) -> Running {
-    let (path, unused) = (stage.path("net/replica-0/config/committee.toml"), free_ports());
+    let path = stage.path("net/replica-0/config/committee.toml");
+    let unused = free_ports();
     let mut text = fs::read_to_string(&path).unwrap();
     for id in 1..4 {
         text = text.replace(&format!(":{}\"", port + 100 + id), &format!(":{}\"", unused + id));
@@ -159,7 +162,8 @@ fn start_with_false_addresses(stage: &Stage, port: u16) -> Running {
 }
 
 fn false_addresses_are_outvoted(stage: &Stage, link: &str) {
-    let (invitation, truth) = (Invitation::parse(link).unwrap(), committee_in(stage, "net"));
+    let invitation = Invitation::parse(link).unwrap();
+    let truth = committee_in(stage, "net");
     let only_the_liar = invitation.link("https://127.0.0.1", "", &truth.addresses[..1]);
     let misled = stage.run(&["join", &only_the_liar, "--setup-only", "--home", "jo"]);
     assert!(misled.code == 1 && misled.err.contains("only 1 of this chat's replicas"), "{misled:?}");
@@ -225,8 +229,8 @@ fn replace_first_member(stage: &Stage) -> Running {
 
 /// Answers one request like a web app with this committee file, and returns its URL.
 fn web_app_with(committee_file: &str) -> String {
-    let (listener, body) =
-        (TcpListener::bind("127.0.0.1:0").unwrap(), json!({"committee_file": committee_file}));
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let body = json!({"committee_file": committee_file});
     let url = format!("http://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
         let (mut stream, _) = listener.accept().unwrap();
@@ -288,7 +292,8 @@ fn the_anchor_in_a_link_from_the_web_app_is_understood() {
 fn a_public_identity_survives_being_pasted_into_a_message() {
     let stage = Stage::new(PROGRAM);
     let parts = public_parts(&stage, free_ports());
-    let (line, json) = (&parts[0], fs::read_to_string(stage.path(&parts[1])).unwrap());
+    let line = &parts[0];
+    let json = fs::read_to_string(stage.path(&parts[1])).unwrap();
     let pretty = serde_json::to_string_pretty(&serde_json::from_str::<Value>(&json).unwrap()).unwrap();
     let create = |text: &[u8]| {
         fs::write(stage.path("pasted.txt"), text).unwrap();
@@ -298,7 +303,8 @@ fn a_public_identity_survives_being_pasted_into_a_message() {
         (file.committee.members.to_vec(), file.committee.initial_rules(), file.addresses, file.http)
     };
     for identity in [line, &json, &pretty] {
-        let (expected, (head, tail)) = (create(identity.as_bytes()), identity.split_at(76));
+        let expected = create(identity.as_bytes());
+        let (head, tail) = identity.split_at(76);
         for pasted in [
             format!("```json\n{identity}\n```"),
             format!("Ben, 10:42\nHere is mine: `{identity}`. 2 more to go!"),

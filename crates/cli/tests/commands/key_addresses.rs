@@ -33,7 +33,8 @@ fn until_doctor_says(stage: &Stage, home: &str, expected: &[&str]) {
 
 #[test]
 fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports();
     if !IS_AVAILABLE {
         return assert_refused(&stage, "init --home ada --relays none", "--features overlay");
     }
@@ -86,7 +87,8 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     until_doctor_says(&stage, "dee", &["no relay may lead to it", "`outvote gather --invite --replace 0`"]);
 
     // A command that knows no route at all goes through its own replica.
-    let (stripped, config) = (stage.path("stripped"), "config/config.toml");
+    let stripped = stage.path("stripped");
+    let config = "config/config.toml";
     ["config", "data"].iter().for_each(|name| fs::create_dir_all(stripped.join(name)).unwrap());
     for file in [config, "config/committee.toml", "data/forwarding"] {
         fs::copy(stage.path("dee").join(file), stripped.join(file)).unwrap();
@@ -146,13 +148,16 @@ fn copy_settings(stage: &Stage, home: &str, backup: &str) {
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 fn a_guest_and_an_outdated_backup_find_the_others_after_the_founder_is_lost() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports();
     if !IS_AVAILABLE {
         return assert_refused(&stage, "init --home ada --relays none", "--features overlay");
     }
     let terminal = |line: &str| Terminal::start(&stage, Some((100, 400)), &words(line));
     let gather = |command: &str, id: u16| {
-        let (name, listen, http) = (PEOPLE[usize::from(id)], port + 100 + id, port + id);
+        let name = PEOPLE[usize::from(id)];
+        let listen = port + 100 + id;
+        let http = port + id;
         terminal(&format!(
             "{command} --home {name} --name {name} --listen 127.0.0.1:{listen} --http 127.0.0.1:{http} \
              --relays none --no-mdns --no-port-mapping"
@@ -173,7 +178,8 @@ fn a_guest_and_an_outdated_backup_find_the_others_after_the_founder_is_lost() {
 
     stage.done(&["join", invitation["link"].as_str().unwrap(), "--as", "eve", "--home", "eve"]);
     assert_refused(&stage, "restore backup --successor --home new", "3 of its 4 replicas are running");
-    let (restoring, peers) = (terminal("restore backup --yes --home new"), stage.path("new/data/peers"));
+    let restoring = terminal("restore backup --yes --home new");
+    let peers = stage.path("new/data/peers");
     restoring.until_shown("Its replica directory will be");
     // These addresses stand in for a relay or mDNS, which lead from a key to its machine.
     until("the restored replica listens", PATIENCE, || peers.exists().then_some(()));

@@ -249,7 +249,8 @@ fn save_first_snapshot(stage: &Stage, port: u16) {
 #[test]
 #[ignore = "slow"]
 fn a_change_waits_for_a_member_that_lacks_the_first_state() {
-    let (stage, port) = (&Stage::new(PROGRAM), free_ports());
+    let stage = &Stage::new(PROGRAM);
+    let port = free_ports();
     save_first_snapshot(stage, port);
     let create = format!("testnet -o net --from first.snapshot --mode federated --starting-port {port}");
     says(stage, &create, 0, &[]);
@@ -370,7 +371,8 @@ fn the_advice_during_a_replacement_is_correct_and_can_be_followed() {
 #[test]
 #[ignore = "slow"]
 fn a_member_that_lacks_the_previous_epoch_is_reported_as_syncing_instead_of_offline() {
-    let (stage, port) = (&Stage::new(PROGRAM), free_ports());
+    let stage = &Stage::new(PROGRAM);
+    let port = free_ports();
     says(stage, &format!("testnet -o net --mode federated -n 1 --starting-port {port}"), 0, &[]);
     let init = format!("init --home eve --address 127.0.0.1:{} --http 127.0.0.1:{}", port + 101, port + 1);
     fs::write(stage.path("eve.json"), json(stage, &init).to_string()).unwrap();

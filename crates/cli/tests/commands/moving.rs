@@ -111,7 +111,8 @@ fn three_operators_sign_a_snapshot_separately_and_the_chat_continues_with_its_us
 fn invalid_snapshot_signatures_are_reported_and_a_quorum_of_valid_ones_suffices() {
     let stage = Stage::new(PROGRAM);
     stopped_chat(&stage);
-    let (asked, other) = (request(&stage, "chat.snapshot"), request(&stage, "other.snapshot"));
+    let asked = request(&stage, "chat.snapshot");
+    let other = request(&stage, "other.snapshot");
     assert_eq!(request(&stage, "chat.snapshot"), asked);
     sign(&stage, &asked, "ben", "old.signed");
 

@@ -38,7 +38,8 @@ fn a_replica_that_is_killed_leaves_no_core_file_with_its_keys() {
     let script = format!("exec {program} start --with-parent --home net/replica-0");
     let mut replica = with_core_files(&script, stage.folder.path()).spawn().unwrap();
     let limits = format!("/proc/{}/limits", replica.id());
-    let (pid, lock) = (replica.id().to_string(), stage.path("net/replica-0/data/PID"));
+    let pid = replica.id().to_string();
+    let lock = stage.path("net/replica-0/data/PID");
     until("the shell has become the replica, and that has taken its home", PATIENCE, || {
         fs::read_to_string(&lock).ok().filter(|holder| holder.trim() == pid)
     });
@@ -68,7 +69,8 @@ fn a_replica_that_is_killed_leaves_no_core_file_with_its_keys() {
 fn a_copy_of_a_running_replica_exits_with_a_code_that_prevents_restarts() {
     let stage = Stage::new(PROGRAM);
     let port = stage.testnet("net");
-    let (home, twin) = (stage.path("net/replica-0"), stage.path("copy"));
+    let home = stage.path("net/replica-0");
+    let twin = stage.path("copy");
     copy_all(&home, &twin);
     let _running: Vec<Running> =
         (0..4).map(|id| Running::start(&stage, &format!("net/replica-{id}"))).collect();
@@ -113,7 +115,8 @@ fn a_replica_directory_in_memory_causes_a_warning_in_doctor_and_in_the_log() {
         let test = "a_replica_directory_in_memory_causes_a_warning_in_doctor_and_in_the_log";
         return cannot_be_done_here(test, "a file system in memory at /dev/shm");
     }
-    let (stage, folder) = (Stage::new(PROGRAM), tempfile::tempdir_in(MEMORY).unwrap());
+    let stage = Stage::new(PROGRAM);
+    let folder = tempfile::tempdir_in(MEMORY).unwrap();
     stage.testnet("net");
     let home = folder.path().join("replica-0");
     copy_all(&stage.path("net/replica-0"), &home);
@@ -129,7 +132,8 @@ fn a_replica_directory_in_memory_causes_a_warning_in_doctor_and_in_the_log() {
     assert!(words.lines().any(|line| line.starts_with("note ") && line.contains("memory")), "{words}");
     Running::start(&stage, home).says(&["WARN", "memory (tmpfs)"]);
     // Its data may be there alone.
-    let (data, elsewhere) = (stage.path("net/replica-1/data"), folder.path().join("data"));
+    let elsewhere = folder.path().join("data");
+    let data = stage.path("net/replica-1/data");
     assert!(Command::new("mv").arg(&data).arg(&elsewhere).status().unwrap().success());
     symlink(&elsewhere, &data);
     let words = stage.run(&["doctor", "--home", "net/replica-1"]).out;

@@ -14,7 +14,8 @@ pub(crate) const PEOPLE: [&str; 4] = ["ada", "ben", "cy", "dee"];
 /// What each of them does alone, and sends to the others. Half of them send a line, half a file.
 pub(crate) fn public_parts(stage: &Stage, port: u16) -> Vec<String> {
     let part = |(name, id): (&str, u16)| {
-        let (address, http) = (format!("127.0.0.1:{}", port + 100 + id), format!("127.0.0.1:{}", port + id));
+        let address = format!("127.0.0.1:{}", port + 100 + id);
+        let http = format!("127.0.0.1:{}", port + id);
         let arguments = ["init", "--home", name, "--address", &address, "--http", &http];
         if id % 2 == 0 {
             let done = stage.run(&arguments);
@@ -63,7 +64,8 @@ fn the_table_names_each_process(stage: &Stage, running: &[Running]) {
     });
     assert!(table.contains("pid"), "{table}");
     for (id, replica) in running.iter().enumerate() {
-        let (id, pid) = (id.to_string(), replica.child.id().to_string());
+        let id = id.to_string();
+        let pid = replica.child.id().to_string();
         let row = table.lines().find(|line| line.split_whitespace().next() == Some(id.as_str())).unwrap();
         assert_eq!(row.split_whitespace().nth(2), Some(pid.as_str()), "{table}");
     }
@@ -228,7 +230,8 @@ fn each_disconnect_and_reconnect_of_a_member_is_logged_by_every_replica() {
             lines.rfind(|line| line.contains(last) || line.contains(other))?.contains(last).then_some(())
         });
     };
-    let (away, back) = ("a replica is offline", "the replica is back online");
+    let away = "a replica is offline";
+    let back = "the replica is back online";
     ben.stop();
     ends_with(&ada, away, back);
     ends_with(&cy, away, back);
@@ -243,7 +246,8 @@ fn each_disconnect_and_reconnect_of_a_member_is_logged_by_every_replica() {
 #[test]
 #[ignore = "slow"]
 fn a_changed_port_is_not_just_blamed_on_a_firewall() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports();
     agree_on_a_committee(&stage, &public_parts(&stage, port));
     let [ada, ben, cy, dee] = PEOPLE.map(|name| Running::start(&stage, name));
     all_reach_each_other(&stage, "ada");
@@ -268,8 +272,8 @@ fn a_changed_port_is_not_just_blamed_on_a_firewall() {
     let _ben = restart("ben", ben);
     // The doctor suspects no firewall on its own machine. So Ada's file spells the old address in a
     // way that it takes for another machine's.
-    let (path, far) =
-        (stage.path("ada/config/committee.toml"), old.replace("127.0.0.1", "[::ffff:127.0.0.1]"));
+    let path = stage.path("ada/config/committee.toml");
+    let far = old.replace("127.0.0.1", "[::ffff:127.0.0.1]");
     let file = fs::read_to_string(&path).unwrap();
     fs::write(&path, file.replace(&old, &far)).unwrap();
     doctor_says(&[
@@ -305,7 +309,8 @@ fn two_observers_among_four_replicas_are_reported_as_a_lost_quorum() {
 fn members_are_warned_if_their_cluster_is_a_demo_that_others_can_reach() {
     let stage = Stage::new(PROGRAM);
     let port = stage.testnet("net");
-    let (home, warning) = ("net/replica-0", "can make it lie");
+    let home = "net/replica-0";
+    let warning = "can make it lie";
     assert!(!stage.run(&["doctor", "--home", home]).out.contains(warning), "here it is at home");
     let path = stage.path(home).join("config/committee.toml");
     let file = fs::read_to_string(&path).unwrap();

@@ -55,7 +55,8 @@ fn the_receipt_of_a_held_message_does_not_claim_that_it_was_posted() {
         let place = place_of(&client, ResultKind::Held).await;
         (client, waiting, place)
     });
-    let (block, position) = (block.to_string(), position.to_string());
+    let block = block.to_string();
+    let position = position.to_string();
     all_reach_each_other(&demo.stage, "demo");
     demo.done(&["receipt", "get", &block, &position, "-o", "held.json"]);
     let verdict = verify(&demo, "held.json");

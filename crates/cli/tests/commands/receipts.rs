@@ -71,7 +71,8 @@ fn the_documented_verifier_accepts_its_examples_and_says_what_they_prove() {
     };
     for name in EXAMPLES {
         verifiers.write(document(name));
-        let (python, program) = (verifiers.python(), verifiers.program());
+        let python = verifiers.python();
+        let program = verifiers.program();
         assert_eq!((python.code, program.code), (0, 0), "{name}: {python:?} {program:?}");
         let receipt: Value = serde_json::from_str(&document(name)).unwrap();
         let author = receipt["operation"]["author"].as_str().unwrap();
@@ -195,7 +196,8 @@ fn every_value_has_one_valid_encoding() {
         search.refuse(&what, changed(|receipt| *receipt.pointer_mut(place).unwrap() = value));
     }
     let text = changed(|_| {});
-    let (digits, answer) = (r#""payload":"66"#, r#""answer":{"done":"#);
+    let digits = r#""payload":"66"#;
+    let answer = r#""answer":{"done":"#;
     for (what, from, to) in [
         ("white space among digits", digits, r#""payload":"66 "#),
         ("upper case", "ab", "AB"),
@@ -288,7 +290,8 @@ fn another_committees_keys_prove_nothing() {
     let key = committee.split("consensus_key = \"").nth(1).unwrap().split('"').next().unwrap();
     let link = committee.split("link_key = \"").nth(1).unwrap().split('"').next().unwrap();
     // The identity, a point of order four, and one key for two purposes.
-    let (identity, small) = (format!("01{}", "00".repeat(31)), "00".repeat(32));
+    let identity = format!("01{}", "00".repeat(31));
+    let small = "00".repeat(32);
     for (what, from, to) in [
         ("other salt", "genesis_salt = \"07", "genesis_salt = \"08"),
         ("other rules", "tenure_ms = 0", "tenure_ms = 1"),
@@ -300,7 +303,8 @@ fn another_committees_keys_prove_nothing() {
         assert_ne!(other, committee, "{what}");
         fs::write(verifiers.stage.path("committee.toml"), other).unwrap();
         verifiers.write(document(EXAMPLES[0]));
-        let (python, program) = (verifiers.python(), verifiers.program());
+        let python = verifiers.python();
+        let program = verifiers.program();
         assert!(python.code == 1 && python.out.is_empty(), "{what}, in Python: {python:?}");
         assert!(program.code == 2 && program.out.is_empty(), "{what}, in the program: {program:?}");
     }

@@ -80,9 +80,11 @@ fn everybody_can_chat_after_random_losses_and_recoveries() {
     }
     let seeds = std::env::var("OUTVOTE_RECOVERY_SEEDS").unwrap_or_else(|_| "0..2".into());
     let (first, end) = seeds.split_once("..").expect("OUTVOTE_RECOVERY_SEEDS must look like 0..300");
-    let (next, end) = (AtomicU64::new(first.parse().unwrap()), end.parse::<u64>().unwrap());
+    let next = AtomicU64::new(first.parse().unwrap());
+    let end = end.parse::<u64>().unwrap();
     let fails = |&seed: &u64| {
-        let (start, has_failed) = (Instant::now(), std::panic::catch_unwind(|| run(seed)).is_err());
+        let start = Instant::now();
+        let has_failed = std::panic::catch_unwind(|| run(seed)).is_err();
         eprintln!(
             "seed {seed} of {seeds}: {} in {:.1?}",
             if has_failed { "FAILED" } else { "ok" },

@@ -176,7 +176,8 @@ fn a_released_link_admits_users_before_and_after_an_upgrade() {
     let link = Invitation::parse(read(second_release().join("link.json"))["link"].as_str().unwrap()).unwrap();
     assert_eq!(link.cluster, members.committee.cluster_id());
     let comes_in = |chat: &mut Sandbox<Chat>, number: u8, room: &str| {
-        let (person, name) = (PublicKey([number; 32]), format!("guest {number}"));
+        let person = PublicKey([number; 32]);
+        let name = format!("guest {number}");
         let redeem = ChatOperation::RedeemTicket {
             name: name.clone(),
             encryption_key: [0; 32],

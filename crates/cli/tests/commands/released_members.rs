@@ -53,7 +53,8 @@ pub(crate) async fn start_on_free_ports<A: Application>(
 async fn replace_one(folder: &Path) {
     let (file, mut nodes) = start_on_free_ports(folder, || Chat).await;
     let listeners = listeners().await;
-    let (links, http) = (listeners.links.local_addr().unwrap(), listeners.http.local_addr().unwrap());
+    let links = listeners.links.local_addr().unwrap();
+    let http = listeners.http.local_addr().unwrap();
     let (new, keys) = NodeDir::init(folder.join("new"), links, http).unwrap();
     new.install(&file).unwrap();
     let member = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };

@@ -108,7 +108,8 @@ fn doctor_names_a_section_of_the_manual_for_each_loss() {
     let report = stage.run(&["doctor", "--home", "net"]).out;
     let advice = |name: &str| {
         let mut lines = report.lines().skip_while(|line| !line.contains(&format!("{name}: data")));
-        let (found, fix) = (lines.next()?, lines.next()?);
+        let found = lines.next()?;
+        let fix = lines.next()?;
         let section = fix.split('"').nth(1)?;
         assert!(MANUAL.contains(&format!("\n## {section}\n")), "{fix}");
         Some((found.starts_with("FAIL"), section))

@@ -85,7 +85,8 @@ fn members_that_lost_their_disk_or_their_data_vote_again_without_the_other_opera
 fn a_copy_of_a_running_replica_is_reported_and_never_approved_automatically() {
     const REAL: &str = "net/replica-2";
     const REFUSAL: &[&str] = &["replica 2 was still running", "never approve"];
-    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports();
     stage.json(&[
         "testnet",
         "-o",
@@ -135,7 +136,8 @@ fn a_copy_of_a_running_replica_is_reported_and_never_approved_automatically() {
 #[test]
 #[ignore = "slow"]
 fn a_restarted_member_withdraws_its_automatic_approval_when_the_old_replica_returns() {
-    let (stage, port) = (Stage::with_testnet(PROGRAM, "net"), free_ports());
+    let stage = Stage::with_testnet(PROGRAM, "net");
+    let port = free_ports();
     let start = |id: usize| {
         let home = format!("net/replica-{id}");
         let mut command = stage.command(&["start", "--with-parent", "--home", &home]);

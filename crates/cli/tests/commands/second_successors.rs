@@ -27,7 +27,8 @@ fn code_of(stage: &Stage, home: &str) -> String {
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 #[cfg_attr(not(windows), ignore = "slow")]
 fn a_member_of_a_lost_successor_follows_a_second_attempt() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports().to_string();
     done(&stage, &["testnet", "-o", "net", "--mode", "federated", "-n", "3", "--starting-port", &port]);
     let replicas = [0, 1, 2].map(|id| Running::start(&stage, &format!("net/replica-{id}")));
     chat_goes_on(&stage, BEN, "ben");
@@ -68,7 +69,8 @@ fn a_member_of_a_lost_successor_follows_a_second_attempt() {
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 #[cfg_attr(not(windows), ignore = "slow")]
 fn an_owner_whose_later_backup_is_refused_starts_the_successor_with_the_printed_command() {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports();
     done(&stage, &["testnet", "-o", "net", "--mode", "federated", "--starting-port", &port.to_string()]);
     let [ada, ben, cy] = [0, 1, 2].map(|id| Running::start(&stage, &format!("net/replica-{id}")));
     chat_goes_on(&stage, BEN, "ben");

@@ -179,7 +179,8 @@ fn the_launchd_job_is_restarted_after_every_exit_code_except_2() {
 #[test]
 fn a_launchd_job_is_loaded_again_once_the_old_one_is_gone() {
     for (calls_until_gone, is_loaded_in_the_end) in [(0, true), (5, true), (1000, false)] {
-        let (mut calls_since_bootout, mut is_loaded) = (None, false);
+        let mut calls_since_bootout = None;
+        let mut is_loaded = false;
         let mut launchctl = |arguments: &[&str]| {
             calls_since_bootout = calls_since_bootout.map(|calls: u32| calls + 1);
             let has_waited = |calls| calls_since_bootout.is_some_and(|since| since > calls);

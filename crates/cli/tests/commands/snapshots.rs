@@ -50,7 +50,8 @@ fn queue_again(demo: &Demo, executed: &Value, since_s: u64, nonce: Option<u64>) 
     let is_outbox = |path: &PathBuf| path.extension().is_some_and(|end| end == "outbox");
     let outbox = folder.map(|entry| entry.unwrap().path()).find(is_outbox).unwrap();
     let mut content: Value = serde_json::from_slice(&fs::read(&outbox).unwrap()).unwrap();
-    let (nonce, operation) = (nonce.or(content["next"].as_u64()).unwrap(), &executed["payload"]);
+    let nonce = nonce.or(content["next"].as_u64()).unwrap();
+    let operation = &executed["payload"];
     content["next"] = nonce.into();
     // R13: this bit makes the ID the salt of the request.
     content["waiting"] =
@@ -67,7 +68,8 @@ fn a_rotten_disk_costs_one_signature(old: &Demo) {
     fs::write(&path, bytes).unwrap();
     let again = old.stage.json(&["snapshot", "save", "--home", "demo", "-o", "again"]);
     assert!(again["signed_by"].as_array().unwrap().len() >= 3, "{again}");
-    let (home, copy) = (old.stage.path("demo/replica-1"), old.stage.path("copy"));
+    let home = old.stage.path("demo/replica-1");
+    let copy = old.stage.path("copy");
     copy_all(&home, &copy);
     let doubled = old.stage.run(&["snapshot", "save", "--home", "demo", "--home", "copy", "-o", "double"]);
     assert!(
@@ -79,7 +81,8 @@ fn a_rotten_disk_costs_one_signature(old: &Demo) {
 /// The first of these messages is from before the chat moved, and `new.json` proves the fifth.
 fn a_message_has_one_number_and_no_advice_that_fails(demo: &Demo, messages: &Value) {
     let verify = ["receipt", "verify", "new.json", "--committee", "demo/committee.toml"];
-    let (number, told) = (&messages[4]["sequence"], demo.stage.run(&verify).out);
+    let number = &messages[4]["sequence"];
+    let told = demo.stage.run(&verify).out;
     assert_eq!(&demo.stage.json(&verify)["number"], number);
     assert!(told.contains(&format!("valid: block {number} (block ")), "{told}");
     let old = demo.done(&["chat", "show", "lobby", &messages[0]["index"].to_string()]).out;

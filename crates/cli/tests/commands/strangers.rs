@@ -34,7 +34,8 @@ fn id_of(home: &str) -> usize {
 }
 
 fn a_stranger_in_the_place_of(id: usize) {
-    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    let stage = Stage::new(PROGRAM);
+    let port = free_ports();
     stage.testnet_at("one", port);
     stage.testnet_at("other", port);
     let homes: Vec<String> =
@@ -140,10 +141,8 @@ fn a_member_with_the_wrong_connection_key_is_told_so() {
     stage.testnet("other");
     fs::copy(stage.path("other/replica-0/keys/link.key"), stage.path("net/replica-2/keys/link.key")).unwrap();
     let done = stage.start_and_fail("net/replica-2");
-    let (found, expected) = (
-        value(&stage, "other/committee.toml", "link_key", 0),
-        value(&stage, "net/committee.toml", "link_key", 2),
-    );
+    let found = value(&stage, "other/committee.toml", "link_key", 0);
+    let expected = value(&stage, "net/committee.toml", "link_key", 2);
     assert_eq!(done.code, 2, "{done:?}");
     for word in [&*found, &*expected, "member 2", "keys/link.key", "committee.toml"] {
         assert!(done.err.contains(word), "{word}: {}", done.err);

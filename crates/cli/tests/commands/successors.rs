@@ -85,7 +85,8 @@ pub(crate) fn open_stopped(stage: &Stage, home: &str) -> StoppedReplica {
 
 /// Leaves a replica with only these records of its log, and without its state.
 pub(crate) fn edit_log(home: &NodeDir, is_kept: impl Fn(&Record) -> bool) {
-    let (data, key) = (DataDir::open(home.root()).unwrap(), home.keys().unwrap().consensus.public_key());
+    let data = DataDir::open(home.root()).unwrap();
+    let key = home.keys().unwrap().consensus.public_key();
     let open = || Log::open(data.log_disk().unwrap(), key.0, LogOptions::default()).unwrap().0;
     let genesis =
         Executed { sequence: Sequence(0), id: home.lineage().unwrap().first().genesis_id(), header: None };
@@ -117,7 +118,8 @@ fn check_that_a_lock_is_executed_only_on_a_copy(stage: &Stage) {
 
 // H36
 fn check_that_forged_blocks_change_nothing(stage: &Stage) {
-    let (mut behind, ahead) = (open_stopped(stage, ADA), open_stopped(stage, BEN));
+    let mut behind = open_stopped(stage, ADA);
+    let ahead = open_stopped(stage, BEN);
     let before = behind.executed();
     let (blocks, commit) = ahead.page_from(before.0.next(), 256).unwrap();
     let commit = commit.unwrap();
@@ -192,7 +194,8 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     }
     assert!(!at_ada.shown().contains("/#"), "Ada still owns her machine, and needs no link");
 
-    let (link, before) = (invite(&stage, ADA, "lobby"), fs::read(stage.path("gus/committee.toml")).unwrap());
+    let link = invite(&stage, ADA, "lobby");
+    let before = fs::read(stage.path("gus/committee.toml")).unwrap();
     let join = [manual("guest", &[("LINK", &link)]), vec!["--home", "gus"]].concat();
     let refused = stage.run(&join);
     assert!(refused.code != 0 && refused.err.contains("--accept-successor"), "{refused:?}");
@@ -222,7 +225,8 @@ async fn until_message(events: &mut Events, text: &str) {
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 #[cfg_attr(not(windows), ignore = "slow")]
 fn a_chat_returns_from_backups_and_clients_keep_what_they_knew() {
-    let (stage, runtime) = (Stage::new(PROGRAM), tokio::runtime::Runtime::new().unwrap());
+    let stage = Stage::new(PROGRAM);
+    let runtime = tokio::runtime::Runtime::new().unwrap();
     let replicas = start_chat(&stage);
     let bot =
         runtime.block_on(ChatClient::open_or_join(stage.path("bot"), &invite(&stage, ADA, "lobby"), "bot"));

@@ -18,7 +18,8 @@ fn demo(stage: &Stage) -> Running {
 #[test]
 #[ignore = "slow"]
 fn a_replica_that_dies_during_a_rebuild_restarts_with_the_new_program_and_others_keep_running() {
-    let (stage, real) = (Stage::new(PROGRAM), Path::new(PROGRAM));
+    let stage = Stage::new(PROGRAM);
+    let real = Path::new(PROGRAM);
     stage.testnet("net");
     // Another name for the program: a copy could not be started while a child of another test still
     // had it open.

@@ -36,7 +36,8 @@ fn a_tool_rejects_invalid_numbers_before_anything_is_created() {
 #[test]
 #[ignore = "run `cargo xtask check`"]
 fn measuring_on_a_memory_file_system_causes_a_warning() {
-    let (stage, memory) = (Stage::new(PROGRAM), "/dev/shm");
+    let stage = Stage::new(PROGRAM);
+    let memory = "/dev/shm";
     let kind = Command::new("stat").args(["-f", "-c", "%T", memory]).output();
     if !kind.is_ok_and(|kind| kind.stdout == b"tmpfs\n") {
         let test = "measuring_on_a_memory_file_system_causes_a_warning";

@@ -70,7 +70,8 @@ fn init_never_overwrites_a_replica_directory() {
 
 fn public_parts(stage: &Stage, count: usize) -> Vec<String> {
     let one = |id: usize| {
-        let (home, address) = (format!("home-{id}"), format!("127.0.0.1:{}", 4100 + id));
+        let home = format!("home-{id}");
+        let address = format!("127.0.0.1:{}", 4100 + id);
         let done = stage.run(&["init", "--home", &home, "--address", &address]);
         assert_eq!(done.code, 0, "{done:?}");
         done.out.trim().to_string()

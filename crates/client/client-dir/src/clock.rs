@@ -26,7 +26,8 @@ pub async fn cluster_now_us(client: &Client) -> u64 {
         async move { reported_time(&client.inspect(id, "status").await.ok()?) }
     };
     let mut requests: JoinSet<_> = sizes.members().map(ask).collect();
-    let (mut readings, deadline) = (Vec::new(), tokio::time::Instant::now() + TIMEOUT);
+    let mut readings = Vec::new();
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
     while readings.len() < sizes.quorum()
         && let Ok(Some(response)) = tokio::time::timeout_at(deadline, requests.join_next()).await
     {

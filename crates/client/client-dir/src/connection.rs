@@ -24,7 +24,8 @@ pub async fn connect(dir: &ClientDir, signer: Option<SessionKey>) -> Result<Clie
     let file = dir.committee()?;
     let demo = file.committee.demo.then(|| file.addresses.clone());
     let seen = seen::load(dir, &file);
-    let (follows, own_dir) = (following::may_follow(dir).await?, dir.clone());
+    let follows = following::may_follow(dir).await?;
+    let own_dir = dir.clone();
     let builder = Client::builder(file).connector(dir.connector().clone());
     let builder = builder.tunables(tunables()?).seen(seen).follow_changes(follows);
     let builder = builder.on_change(move |latest| following::save_if_possible(&own_dir, latest));

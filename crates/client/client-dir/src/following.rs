@@ -16,7 +16,8 @@ pub const FETCH_ADVICE: &str = "If the replicas were replaced or have moved sinc
 /// Loads the latest committee that is stored in the directory.
 pub fn stored(dir: &ClientDir) -> Result<LatestCommittee, Error> {
     let proven = load_verified(&dir.committee_path()?)?;
-    let (file, lineage) = (proven.file.clone(), proven.lineage.clone());
+    let file = proven.file.clone();
+    let lineage = proven.lineage.clone();
     Ok(LatestCommittee { file, lineage, names: dir.machine_names() })
 }
 

@@ -31,7 +31,8 @@ pub async fn get(host: &str, path: &str, bytes_max: u64) -> io::Result<String> {
 pub(crate) async fn fetch(url: &str, bytes_max: usize) -> io::Result<Bytes> {
     let invalid = || io::Error::other("this is not a valid URL");
     let uri: Uri = url.parse().map_err(|_| invalid())?;
-    let (authority, is_https) = (uri.authority().ok_or_else(invalid)?, uri.scheme_str() == Some("https"));
+    let authority = uri.authority().ok_or_else(invalid)?;
+    let is_https = uri.scheme_str() == Some("https");
     let host = authority.host().trim_matches(['[', ']']);
     let request = Request::get(uri.path()).header(header::HOST, authority.as_str());
     let request = request.body(Empty::new()).map_err(|_| invalid())?;

@@ -55,7 +55,8 @@ impl ClientBuilder {
             report: Duration::from_secs(3),
             connect_grace: Duration::from_millis(700),
         };
-        let (seen, on_change) = (Sequence(0), ChangeCallback::default());
+        let seen = Sequence(0);
+        let on_change = ChangeCallback::default();
         Self {
             committee,
             identity: None,
@@ -133,7 +134,8 @@ impl ClientBuilder {
     #[doc(hidden)]
     #[must_use]
     pub fn report_timeout(mut self, timeout: Duration) -> Self {
-        (self.timeouts.report, self.timeouts.connect_grace) = (timeout, timeout);
+        self.timeouts.report = timeout;
+        self.timeouts.connect_grace = timeout;
         self
     }
 

@@ -102,7 +102,8 @@ impl Client {
             return Some(query);
         };
         let clients = Domain::clients(&self.committee().committee.cluster_id());
-        let (query, terms) = ([&id.to_bytes()[..], &query].concat(), (link_key, WallTime(u64::MAX), [0; 16]));
+        let query = [&id.to_bytes()[..], &query].concat();
+        let terms = (link_key, WallTime(u64::MAX), [0; 16]);
         sign_caller_query(&*signer.0.0, &clients, Purpose::Blob, query, terms)
     }
 

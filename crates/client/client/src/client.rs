@@ -116,7 +116,8 @@ impl Client {
             tokio::time::sleep(POLL_INTERVAL).await;
             links = self.connections().await?;
         }
-        let (reached, needed) = (links.iter().filter(|link| link.up).count(), needed()?);
+        let reached = links.iter().filter(|link| link.up).count();
+        let needed = needed()?;
         if reached < needed {
             return Err(too_few_reachable(&links, reached, needed));
         }
@@ -124,7 +125,8 @@ impl Client {
             let opening = self.ask(|responder| Command::Open { signer, next, responder });
             if tokio::time::timeout_at(until.into(), opening).await.is_err() {
                 let links = self.connections().await?;
-                let (reached, needed) = (links.iter().filter(|link| link.up).count(), quorum()?.quorum());
+                let reached = links.iter().filter(|link| link.up).count();
+                let needed = quorum()?.quorum();
                 return Err(if reached < needed {
                     too_few_reachable(&links, reached, needed)
                 } else {

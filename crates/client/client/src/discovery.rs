@@ -84,7 +84,8 @@ impl CommitteeDiscovery {
         follows: bool,
         on_change: ChangeCallback,
     ) -> (Self, mpsc::Receiver<LatestCommittee>) {
-        let ((search_requests, requests), (found, discoveries)) = (mpsc::channel(2), mpsc::channel(1));
+        let (search_requests, requests) = mpsc::channel(2);
+        let (found, discoveries) = mpsc::channel(1);
         if committees.file.committee.epoch.0 > 0 {
             let _ = search_requests.try_send(false);
         }
@@ -168,7 +169,8 @@ async fn search(
                 if let Some(callback) = on_change.0.as_ref().filter(|_| latest.file != file) {
                     callback(&latest);
                 }
-                (file, proven) = (latest.file.clone(), Some(latest.lineage.clone()));
+                file = latest.file.clone();
+                proven = Some(latest.lineage.clone());
                 let _ = found.send(latest).await;
             }
             Err(error) => {
@@ -209,7 +211,8 @@ impl Driver {
         let committees = CommitteeHistory::new(file, connector);
         // This cannot fail, because only this task sets `next`, and only once per entry.
         let _ = self.discovery.committees.next.set(Arc::clone(&committees));
-        (self.discovery.committees, self.discovery.next_search_at, self.discovery.failed_attempts) =
-            (committees, now, 0);
+        self.discovery.committees = committees;
+        self.discovery.next_search_at = now;
+        self.discovery.failed_attempts = 0;
     }
 }

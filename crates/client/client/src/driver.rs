@@ -112,8 +112,8 @@ impl Driver {
         mut events: mpsc::Receiver<LinkEvent>,
         mut discoveries: mpsc::Receiver<LatestCommittee>,
     ) {
-        let (mut new_commands, mut new_events) =
-            (Vec::with_capacity(MAX_INPUTS_PER_ITERATION), Vec::with_capacity(MAX_INPUTS_PER_ITERATION));
+        let mut new_commands = Vec::with_capacity(MAX_INPUTS_PER_ITERATION);
+        let mut new_events = Vec::with_capacity(MAX_INPUTS_PER_ITERATION);
         let mut timer = pin!(tokio::time::sleep(MAX_SLEEP));
         let mut pause_until = self.started;
         loop {

@@ -155,7 +155,8 @@ impl Driver {
         let Some(mut slot) = self.watches.remove(&id) else { return };
         if let Some((known, min_sequence)) = slot.known.filter(|_| slot.hinted_by.is_none()) {
             let quorum = self.pool.keyring().quorum();
-            let (needed, weak) = (listeners_needed(quorum), quorum.weak());
+            let needed = listeners_needed(quorum);
+            let weak = quorum.weak();
             slot.avoided.retain(|_, (until, _)| *until > now);
             // Start at a different replica for each watch, to spread the load.
             let mut replicas: Vec<ReplicaId> = quorum.members().collect();

@@ -23,10 +23,12 @@ impl Client {
                 serde_json::from_str::<serde_json::Value>(&status).ok()?["oldest_block"].as_u64()
             });
         }
-        let (mut count, mut lowest) = (0, u64::MAX);
+        let mut count = 0;
+        let mut lowest = u64::MAX;
         while let Some(report) = reports.join_next().await {
             if let Some(oldest) = report.ok().flatten().filter(|oldest| *oldest > block.0) {
-                (count, lowest) = (count + 1, lowest.min(oldest));
+                count = count + 1;
+                lowest = lowest.min(oldest);
                 if count >= n - f {
                     return Sequence(lowest);
                 }

@@ -91,7 +91,9 @@ impl LatestCommittee {
         extra_addresses: &[String],
         is_urgent: bool,
     ) -> Result<Self, ClientError> {
-        let (mut file, mut announcements, verifier) = (known.clone(), Vec::new(), Verifier::default());
+        let mut file = known.clone();
+        let mut announcements = Vec::new();
+        let verifier = Verifier::default();
         proven = proven.or_else(|| CommitteeChain::new(known.committee.clone()).ok());
         loop {
             let from = proven.as_ref().map_or(Epoch(0), CommitteeChain::epoch);
@@ -105,7 +107,8 @@ impl LatestCommittee {
             let mut lineage = lineage.ok_or(ClientError::NoProofs)?;
             // Ignore proofs about past epochs, so that the keys of former members cannot block this
             // client.
-            let (now, news) = (lineage.epoch(), responses.iter().flat_map(|(_, pages)| pages));
+            let now = lineage.epoch();
+            let news = responses.iter().flat_map(|(_, pages)| pages);
             let proofs = news.clone().flat_map(|news| news.gossip.epoch_proofs.iter());
             lineage.follow(&verifier, proofs.filter(|proof| proof.epoch() >= Some(now)).cloned())?;
             announcements.extend(news.flat_map(|news| news.gossip.addresses.iter().cloned()));
@@ -117,7 +120,8 @@ impl LatestCommittee {
             if is_urgent || latest.file.committee == file.committee {
                 return Ok(latest);
             }
-            (file, proven) = (latest.file, Some(latest.lineage));
+            file = latest.file;
+            proven = Some(latest.lineage);
         }
     }
 
@@ -148,7 +152,8 @@ impl LatestCommittee {
         let confirmations = ask_all(connector, moved, committee.epoch, false).await;
         for (id, member) in committee.members.iter().enumerate() {
             if let Some(stored) = stored(member).filter(|_| !is_among(member, &confirmations)) {
-                (addresses[id], http[id]) = (stored.0.clone(), stored.1.clone());
+                addresses[id] = stored.0.clone();
+                http[id] = stored.1.clone();
             }
         }
     }
@@ -211,7 +216,8 @@ fn plain(bytes: &[u8]) -> Option<String> {
 async fn ask_all(connector: &Connector, targets: Vec<Target>, from: Epoch, is_urgent: bool) -> Vec<Response> {
     let mut asking: JoinSet<_> =
         targets.into_iter().map(|target| ask(connector.clone(), target, from)).collect();
-    let (mut responses, mut end) = (Vec::new(), Instant::now() + SEARCH_TIMEOUT);
+    let mut responses = Vec::new();
+    let mut end = Instant::now() + SEARCH_TIMEOUT;
     while let Ok(Some(responder)) = timeout_at(end, asking.join_next()).await {
         let Ok(Some(responder)) = responder else { continue };
         if is_urgent && responder.1.iter().any(|news| !news.gossip.epoch_proofs.is_empty()) {

@@ -141,11 +141,13 @@ impl Watcher {
             }
             sleep_until(self.ask_at).await;
             let asked_at = Instant::now();
-            (self.is_due, self.ask_at) = (true, asked_at + POLL_INTERVAL);
+            self.is_due = true;
+            self.ask_at = asked_at + POLL_INTERVAL;
             // Only a linearizable query cannot go backwards. A liar could date any other response
             // too early, and then confirm an older one together with a replica that lags.
             let answered = self.client.query_latest(self.query.clone()).await?;
-            (self.is_due, self.ask_at) = (false, asked_at + MIN_INTERVAL);
+            self.is_due = false;
+            self.ask_at = asked_at + MIN_INTERVAL;
             let digest = answered.answer.digest();
             self.listen(digest, answered.sequence).await?;
             if self.known.replace(digest) != Some(digest) {

@@ -245,7 +245,8 @@ impl BlockSubscriber {
             if copies.len() >= MAX_BLOCKS_AHEAD {
                 return;
             }
-            let (operations, leaves) = (Vec::new(), merkle::IncrementalRoot::default());
+            let operations = Vec::new();
+            let leaves = merkle::IncrementalRoot::default();
             copies.push_back(BlockCopy { header, reply, operations, bytes: 0, leaves, complete: None });
         }
         let bytes: usize = operations.iter().map(size).sum();

@@ -197,7 +197,8 @@ fn is_outdated(anchor: Anchor, candidates: &[Candidate<'_>]) -> bool {
         let last = &handover.record.committee;
         last.cluster_id() == committee.cluster_id() && last.epoch() > anchor.epoch
     };
-    let (mut proofs, mut claims) = (0_usize, 0_usize);
+    let mut proofs = 0_usize;
+    let mut claims = 0_usize;
     for candidate in candidates.iter().filter(|one| one.is_named) {
         if candidate.chain.step_from(anchor).is_some() {
             proofs += 1;
@@ -213,7 +214,8 @@ fn is_outdated(anchor: Anchor, candidates: &[Candidate<'_>]) -> bool {
 /// H31: returns the successor of the committee `current`, or `None` if no candidate proves one.
 fn successor_of(current: Anchor, candidates: &[Candidate<'_>]) -> Result<Option<Anchor>, SelectionError> {
     // Each successor, with the number of named servers that present it.
-    let (mut successors, mut quorum) = (Vec::<(Anchor, usize)>::new(), usize::MAX);
+    let mut successors = Vec::<(Anchor, usize)>::new();
+    let mut quorum = usize::MAX;
     for candidate in candidates {
         let Some((committee, Some(next))) = candidate.chain.step_from(current) else { continue };
         quorum = committee.quorum().map_or(usize::MAX, |sizes| sizes.quorum());

@@ -22,7 +22,8 @@ impl<'a> Fields<'a> {
     ) -> Result<Self, CommitteeFileError> {
         let unknown = table.keys().find(|key| !known.contains(&key.get_ref().as_ref()));
         if let Some(key) = unknown {
-            let (line, key) = (line_at(source, key.span().start), key.get_ref().to_string());
+            let line = line_at(source, key.span().start);
+            let key = key.get_ref().to_string();
             let cure = suggestion(&key, known);
             return Err(CommitteeFileError::UnknownKey { line, key, cure });
         }

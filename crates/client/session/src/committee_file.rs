@@ -215,13 +215,15 @@ impl CommitteeFile {
             parameters: committee_parameters::read(&top)?,
             members: BoundedVec::new(keys).ok_or(QuorumError::TooMany(count))?,
         };
-        let ((line, written), epoch) = (top.digest("cluster")?, committee.epoch);
+        let (line, written) = top.digest("cluster")?;
+        let epoch = committee.epoch;
         let committee = committee.in_epoch(epoch, written);
         // Detect an edited `mode` first. Otherwise the size check could fail with a misleading
         // error, because the size may only suit the original mode.
         let is_first = committee.epoch == Epoch(0);
         if is_first && written == (Committee { mode: mode.other(), ..committee.clone() }).cluster_id() {
-            let (here, other_mode) = (mode.name(), mode.other().name());
+            let here = mode.name();
+            let other_mode = mode.other().name();
             let problem = format!(
                 "is \"{here}\", but this cluster was created as \"{other_mode}\". Restore the original value. \
                  {HOW_TO_CHANGE}"
@@ -233,7 +235,8 @@ impl CommitteeFile {
         check(&committee, &lines)?;
         let computed = committee.cluster_id();
         if written != computed {
-            let (written, computed) = (written.to_hex(), computed.to_hex());
+            let written = written.to_hex();
+            let computed = computed.to_hex();
             return Err(CommitteeFileError::OtherCluster { line, written, computed });
         }
         let rules = committee.initial_rules();
@@ -290,7 +293,8 @@ impl CommitteeFile {
         let members = committee.members.iter().zip(&self.addresses).zip(&self.http).zip(names);
         for (((member, address), http), name) in members {
             let address = quoted(address);
-            let (consensus, link) = (member.consensus_key.to_hex(), member.link_key.to_hex());
+            let consensus = member.consensus_key.to_hex();
+            let link = member.link_key.to_hex();
             text.push_str("\n[[member]]\n");
             if is_machine_name(name) {
                 let _ = writeln!(text, "name = {}", quoted(name));
@@ -358,7 +362,9 @@ fn members(text: &str, top: &Fields<'_>) -> Result<Members, CommitteeFileError> 
     let DeValue::Array(tables) = value.get_ref() else {
         return Err(top.bad("member", "must be written as [[member]], once for each member"));
     };
-    let (mut entries, mut pages, mut lines) = (Vec::new(), Vec::new(), Vec::new());
+    let mut entries = Vec::new();
+    let mut pages = Vec::new();
+    let mut lines = Vec::new();
     for table in tables.iter() {
         let line = crate::committee_fields::line_at(text, table.span().start);
         let DeValue::Table(table) = table.get_ref() else {

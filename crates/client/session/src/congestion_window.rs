@@ -93,7 +93,8 @@ impl CongestionWindow {
         self.outcomes += 1;
         let is_slow_start = self.shrunk_at.is_none_or(|at| now.since(at) >= SLOW_START_AFTER_US);
         if (is_slow_start || self.outcomes >= self.requests) && self.requests < MAX_WINDOW {
-            (self.requests, self.outcomes) = (self.requests + 1, 0);
+            self.requests = self.requests + 1;
+            self.outcomes = 0;
         }
     }
 }

@@ -23,7 +23,8 @@ impl Links {
         let n = quorum.n();
         // Start the rotation at a different replica for each client, to spread the load.
         let turn = usize::try_from(seed % u64::try_from(n).unwrap_or(1)).unwrap_or(0);
-        let (hints, agreed) = (vec![Hint::default(); n], (View(0), 0));
+        let hints = vec![Hint::default(); n];
+        let agreed = (View(0), 0);
         Self { quorum, up: vec![false; n], hints, heard_at: vec![Instant(0); n], agreed, turn }
     }
 

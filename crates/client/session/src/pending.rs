@@ -267,11 +267,14 @@ impl Pending {
             return results.first().map(|first| Outcome::Rejected(refusal(first)));
         }
         let results = results.iter().zip(0u32..).map(|(result, index)| {
-            let (kind, answer) = (result.kind, result.answer.clone());
+            let kind = result.kind;
+            let answer = result.answer.clone();
             OperationResult { index, kind, answer }
         });
         let results = results.collect();
-        let (sequence, block, request) = (block_result.sequence, block_result.id, self.digest);
+        let sequence = block_result.sequence;
+        let block = block_result.id;
+        let request = self.digest;
         Some(Outcome::Committed(Committed { sequence, block, request, results, proof }))
     }
 

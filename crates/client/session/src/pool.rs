@@ -212,7 +212,8 @@ impl Pool {
             state.sign(&domain, operations, self.tunables.in_flight, self.salt.as_ref())?;
         let request_id = RequestId { session: *session, nonce: request.body.nonce };
         let pending = state.admit(request)?;
-        (pending.is_distinct, pending.is_reported_pending) = (is_distinct, false);
+        pending.is_distinct = is_distinct;
+        pending.is_reported_pending = false;
         self.launch(now, request_id);
         Ok(request_id)
     }
@@ -410,7 +411,8 @@ fn submit(to: ReplicaId, requests: Vec<Request>, outputs: &mut Vec<Output>) {
     let mut send = |part: Vec<Request>| {
         outputs.push(Output::Send { to, message: ToReplica::Submit(BoundedVec::truncated(part)) });
     };
-    let (mut part, mut bytes) = (Vec::new(), 0);
+    let mut part = Vec::new();
+    let mut bytes = 0;
     for request in requests {
         let size = request.encoded_bytes();
         if part.len() >= MAX_REQUESTS_PER_MESSAGE

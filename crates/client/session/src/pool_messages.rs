@@ -90,7 +90,8 @@ impl Pool {
     }
 
     fn on_results(&mut self, now: Instant, from: ReplicaId, reply: Signed<Reply>, bundle: Bundle) {
-        let (block_result, weak) = (BlockResult::of(&reply.body), self.keyring().quorum().weak());
+        let block_result = BlockResult::of(&reply.body);
+        let weak = self.keyring().quorum().weak();
         let is_wanted = |result: &ProvenResult| {
             let state = self.sessions.get(&result.session);
             let pending = state.and_then(|state| state.pending.get(&result.nonce));

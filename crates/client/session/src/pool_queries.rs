@@ -75,7 +75,8 @@ impl Pool {
     pub(crate) fn ask_for_locks(&mut self) {
         for (to, id) in core::mem::take(&mut self.lock_requests) {
             let (highest, outstanding) = self.locks_outstanding.entry(to).or_default();
-            (*highest, *outstanding) = (id.max(*highest), *outstanding + 1);
+            *highest = id.max(*highest);
+            *outstanding = *outstanding + 1;
             // No challenge is needed, because the authenticated connection and the ID already show
             // that the statement is fresh.
             let message = ToReplica::Inspect { id, what: Challenge::default().report_name() };
@@ -107,7 +108,8 @@ impl Pool {
         // were requested.
         let Some(fewer) = outstanding.checked_sub(1) else { return };
         *outstanding = fewer;
-        let (quorum, earlier) = (self.keyring().quorum(), self.queries.range(..=id));
+        let quorum = self.keyring().quorum();
+        let earlier = self.queries.range(..=id);
         let wanting = earlier.filter(|(_, query)| query.wants_lock(from, statement.locked, quorum));
         let wanting: Vec<u64> = wanting.map(|(id, _)| *id).collect();
         if wanting.is_empty() {
@@ -164,7 +166,8 @@ impl Pool {
         (outcome, answer): BlockResult,
         is_signed: impl FnOnce(&ReplyVerifier, &Signed<ResponseStatement>) -> bool,
     ) {
-        let (quorum, (id, lead)) = (self.keyring().quorum(), id_and_lead(id & !SHARES_SIGNATURE));
+        let quorum = self.keyring().quorum();
+        let (id, lead) = id_and_lead(id & !SHARES_SIGNATURE);
         let Some(query) = self.queries.get_mut(&id) else { return };
         let fits = query.fits(&outcome.body, &answer);
         if query.has(from) && !fits {

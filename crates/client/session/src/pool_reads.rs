@@ -74,7 +74,8 @@ impl Pool {
         if self.reads.fresh.is_empty() {
             return;
         }
-        let (quorum, mut reachable) = (self.keyring().quorum(), self.links.reachable());
+        let quorum = self.keyring().quorum();
+        let mut reachable = self.links.reachable();
         self.reads.turn = self.reads.turn.wrapping_add(1);
         let first = self.reads.turn.checked_rem(reachable.len()).unwrap_or(0);
         reachable.rotate_left(first);
@@ -108,7 +109,8 @@ impl Pool {
         let quorum = self.keyring().quorum();
         let Some(query) = self.queries.get_mut(&id) else { return };
         let Some(few) = query.few.take() else { return };
-        let (message, at) = (query.message(id, quorum), query.repeat_at.min(query.deadline));
+        let message = query.message(id, quorum);
+        let at = query.repeat_at.min(query.deadline);
         self.move_query_timer(id, at);
         let others = self.links.reachable().into_iter().filter(|to| !few.has(*to));
         self.outputs.extend(others.filter_map(|to| Some(Output::Send { to, message: message.clone()? })));

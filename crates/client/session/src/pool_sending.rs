@@ -68,8 +68,8 @@ impl Pool {
     pub(crate) fn start(&mut self, now: Instant, request_id: RequestId) {
         let tunables = self.tunables;
         let backoff = self.jitter.around(tunables.retransmit_ms);
-        let (deadline_ms, retry_timeout_ms) =
-            (self.deadline_ms(), tunables.retry_timeout_for(self.links.view_timeout_ms()));
+        let deadline_ms = self.deadline_ms();
+        let retry_timeout_ms = tunables.retry_timeout_for(self.links.view_timeout_ms());
         let ends_silence = self.active_at.replace(now).is_some_and(|at| after_ms(at, SILENCE_MS) <= now);
         let is_only_for_leader = self.verifier.keyring().quorum().weak() == 1;
         let Some(state) = self.sessions.get_mut(&request_id.session) else { return };
@@ -189,7 +189,8 @@ impl Pool {
     }
 
     pub(crate) fn on_request_timer(&mut self, now: Instant, request_id: RequestId) {
-        let (max, deadline_ms) = (self.tunables.retransmit_max_ms, self.deadline_ms());
+        let max = self.tunables.retransmit_max_ms;
+        let deadline_ms = self.deadline_ms();
         let retry_timeout_ms = self.tunables.retry_timeout_for(self.links.view_timeout_ms());
         let Some(state) = self.sessions.get_mut(&request_id.session) else { return };
         let advanced_at = state.advanced_at(request_id.nonce);
@@ -215,7 +216,9 @@ impl Pool {
             pending.broadcast_at = after_ms(now, retry_timeout_ms / 2);
         } else if now >= pending.broadcast_at {
             // R4: half the retry timeout has passed, so broadcast the request to all replicas.
-            (pending.is_broadcast, pending.broadcast_at, is_due) = (true, never, true);
+            pending.is_broadcast = true;
+            pending.broadcast_at = never;
+            is_due = true;
         }
         let is_resend = now >= pending.resend_at;
         if is_resend {
@@ -252,7 +255,9 @@ impl Pool {
         } else {
             let never = Instant(u64::MAX);
             pending.parked = true;
-            (pending.deadline, pending.broadcast_at, pending.resend_at) = (never, never, never);
+            pending.deadline = never;
+            pending.broadcast_at = never;
+            pending.resend_at = never;
             pending.timer_at = never;
         }
         if !was_reported {
@@ -270,7 +275,8 @@ impl Pool {
         retry_after_ms: u64,
     ) {
         let longest = self.tunables.busy_max_ms;
-        let (n, weak) = (self.keyring().quorum().n(), self.keyring().quorum().weak());
+        let n = self.keyring().quorum().n();
+        let weak = self.keyring().quorum().weak();
         let n = u32::try_from(n).unwrap_or(u32::MAX);
         let Some(state) = self.sessions.get_mut(&request_id.session) else { return };
         let Some(pending) = state.pending.get_mut(&request_id.nonce) else { return };

@@ -159,7 +159,8 @@ impl SessionState {
         if has_query(&request) {
             return Err(SubmitError::OrderedQuery);
         }
-        let (nonce, digest) = (request.body.nonce, request.digest());
+        let nonce = request.body.nonce;
+        let digest = request.digest();
         if self.pending.get(&nonce).is_some_and(|held| held.digest != digest) {
             return Err(SubmitError::NonceTaken);
         }
@@ -227,7 +228,8 @@ impl SessionState {
         let before = self.waiting_before(nonce).take(room).count();
         let Some(pending) = self.pending.get_mut(&nonce) else { return false };
         let may = before < if pending.is_sent { room.min(MAX_CONCURRENT_RETRANSMISSIONS) } else { room };
-        (pending.is_deferred, pending.is_sent) = (!may, pending.is_sent || may);
+        pending.is_deferred = !may;
+        pending.is_sent = pending.is_sent || may;
         may
     }
 

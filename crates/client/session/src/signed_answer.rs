@@ -131,7 +131,8 @@ impl SignedResponse {
         if self.format != ANSWER_FORMAT {
             return Err(SignedResponseError::OtherFormat(self.format.chars().take(64).collect()));
         }
-        let (keyring, query) = (keyring_of(committee)?, Digest::of(query));
+        let keyring = keyring_of(committee)?;
+        let query = Digest::of(query);
         if self.question.0 != query.0 {
             return Err(SignedResponseError::OtherQuestion);
         }
@@ -141,9 +142,11 @@ impl SignedResponse {
         if self.signatures.len() != needed || !is_ascending {
             return Err(SignedResponseError::NotSigned { needed });
         }
-        let (digest, verifier) = (answer.digest(), Verifier::default());
+        let digest = answer.digest();
+        let verifier = Verifier::default();
         let outcome_of = |signed: &AnswerSignature| {
-            let (sequence, replica) = (Sequence(signed.sequence), ReplicaId(signed.replica));
+            let sequence = Sequence(signed.sequence);
+            let replica = ReplicaId(signed.replica);
             let body = ResponseStatement { question: query, sequence, answer: digest, replica };
             Signed { body, signature: Signature(signed.signature.0) }
         };

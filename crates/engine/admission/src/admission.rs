@@ -92,7 +92,8 @@ impl Admission {
     pub fn on_requests(&mut self, now: Instant, id: ConnectionId, requests: Vec<RawRequest>, may_skip: bool) {
         let mut repeats = 0;
         for request in requests {
-            let (key, nonce) = ((request.session, id), request.nonce);
+            let key = (request.session, id);
+            let nonce = request.nonce;
             if let Some(waiting) = self.queue.find(&key, &request) {
                 // R4: an honest client resends a request that has waited this long.
                 if now.since(waiting.arrived) >= waiting.resend_after_us {
@@ -364,7 +365,8 @@ impl Admission {
         }
         session.account = self.budgets.admit(now, request, standing, session.executed)?;
         if request.nonce > session.seen {
-            (session.seen, session.owner) = (request.nonce, Some(id));
+            session.seen = request.nonce;
+            session.owner = Some(id);
         }
         self.sessions.set(request.session, session);
         Ok(())

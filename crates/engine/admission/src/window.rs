@@ -84,7 +84,8 @@ impl Window {
         let elapsed_us = now.since(self.period_began);
         if elapsed_us >= PERIOD_US + self.unloaded_us {
             self.per_second = self.executed * 1_000_000 / elapsed_us;
-            (self.period_began, self.executed) = (now, 0);
+            self.period_began = now;
+            self.executed = 0;
             self.space.end_period(&self.load, elapsed_us);
             let commit_us = self.load.commit_us;
             let is_unloaded = self.per_second.saturating_mul(commit_us) < UNLOADED_REQUESTS * 1_000_000

@@ -19,7 +19,8 @@ impl Members {
     /// Derives the signing domains for `committee`.
     #[must_use]
     pub fn of(committee: &Committee) -> Self {
-        let (replicas, clients) = (committee.domain(), Domain::clients(&committee.cluster_id()));
+        let replicas = committee.domain();
+        let clients = Domain::clients(&committee.cluster_id());
         Self { committee: committee.clone(), replicas, clients }
     }
 }

@@ -26,7 +26,8 @@ pub fn sign_caller_query<S: Sign + ?Sized>(
 #[must_use]
 pub fn check_delegation<V: Verify + ?Sized>(verify: &V, clients: &Domain, query: &CallerQuery) -> bool {
     query.delegation.is_some_and(|delegation| {
-        let (key, bytes) = (query.caller, query.signing_bytes(clients, &delegation));
+        let key = query.caller;
+        let bytes = query.signing_bytes(clients, &delegation);
         verify.is_usable_key(&key)
             && verify.verify_one(&Check { key, bytes, signature: delegation.signature })
     })

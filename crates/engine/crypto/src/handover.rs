@@ -51,7 +51,8 @@ pub fn authorises_successor<V: Verify + ?Sized>(
 /// is valid. Does not check the state's key-value pairs.
 #[must_use]
 pub fn snapshot_head_error<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> Option<&'static str> {
-    let (record, header) = (&head.record, &head.header.body);
+    let record = &head.record;
+    let header = &head.header.body;
     if (header.sequence, header.id()) != (record.checkpoint.sequence, record.checkpoint.id) {
         return Some("its last block is not the one that was signed");
     }

@@ -63,7 +63,8 @@ impl KeyPair {
     /// Makes an ordinary Ed25519 signature that differs for each `salt`. The same key, bytes and
     /// salt always give the same signature.
     pub(crate) fn sign_bytes_salted(&self, bytes: &[u8], salt: &[u8]) -> Signature {
-        let (mut key, mut noise) = (Zeroizing::new([0; SecretKey::BYTES]), [0; Noise::BYTES]);
+        let mut key = Zeroizing::new([0; SecretKey::BYTES]);
+        let mut noise = [0; Noise::BYTES];
         key[..32].copy_from_slice(self.seed.as_ref());
         key[32..].copy_from_slice(&self.public.0);
         // The library wants a salt of a fixed length, which need not be secret or unique.

@@ -80,7 +80,8 @@ impl PendingRequests {
     /// signatures.
     #[must_use]
     pub fn first(mut self, judged: usize) -> Self {
-        let (mut signatures, mut whole) = (0, 0);
+        let mut signatures = 0;
+        let mut whole = 0;
         for (_, check_count) in &self.requests {
             let own = check_count.as_ref().copied().unwrap_or_default();
             if signatures + own > judged {

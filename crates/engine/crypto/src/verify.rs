@@ -112,7 +112,8 @@ impl Verifier {
     /// or `s` is not below the group order.
     fn term(&self, at: usize, check: &Check) -> Option<Term> {
         let a = self.decompress(&check.key)?;
-        let (r, s) = (check.signature.0.first_chunk()?, check.signature.0.last_chunk()?);
+        let r = check.signature.0.first_chunk()?;
+        let s = check.signature.0.last_chunk()?;
         let s = Scalar::from_canonical_bytes(*s).into_option()?;
         // ZIP-215 hashes the bytes as received, without converting the points to canonical form.
         let mut hash = Sha512::new();
@@ -162,7 +163,8 @@ impl Term {
     /// doublings. `shifted` must be the result of [`Self::shifted_key`].
     fn is_valid_with(&self, shifted: &EdwardsPoint) -> bool {
         let halves = self.k.as_bytes().as_chunks().0;
-        let (low, high) = (HalfWidthScalar::from_bytes(halves[0]), HalfWidthScalar::from_bytes(halves[1]));
+        let low = HalfWidthScalar::from_bytes(halves[0]);
+        let high = HalfWidthScalar::from_bytes(halves[1]);
         let sum = EdwardsPoint::vartime_triple_scalar_mul_basepoint(&low, &self.a, &high, shifted, &-self.s);
         (sum + self.r).mul_by_cofactor().is_identity()
     }

@@ -112,7 +112,8 @@ impl Application for Notary {
 #[test]
 fn an_application_receives_the_signature_of_an_operation() {
     // M10
-    let (mut sandbox, signature) = (Sandbox::new(Notary), Signature([9; 64]));
+    let mut sandbox = Sandbox::new(Notary);
+    let signature = Signature([9; 64]);
     let nonce = outvote_types::Nonce(7);
     let told = |what: Option<Authorship>| Answer::done(format!("{what:?}").into_bytes());
     let mut operation = request(1, 1, &["sign"]).body.operations[0].clone();
@@ -158,7 +159,8 @@ fn executing_twice_detects_a_nondeterministic_application() {
     ];
     assert_eq!(result.alarms, expected);
     // A sound one raises no alarm and gives the same results as when it runs once.
-    let (mut once, mut again) = (Bench::new(), Bench::with(twice()));
+    let mut once = Bench::new();
+    let mut again = Bench::with(twice());
     let requests = vec![request(1, 1, &["put a 1", "refuse a", "del a", "get a", "put b 2"])];
     assert_eq!(once.run(requests.clone()), again.run(requests));
     assert_eq!(once.executor.state_digest(), again.executor.state_digest());
@@ -174,7 +176,8 @@ fn an_applications_own_tests_detect_nondeterminism() {
 #[test]
 fn blocks_out_of_order_and_foreign_ones_are_not_executed() {
     let mut bench = Bench::new();
-    let (first, second) = (bench.chain.block(vec![]), bench.chain.block(vec![]));
+    let first = bench.chain.block(vec![]);
+    let second = bench.chain.block(vec![]);
     assert!(matches!(bench.executor.execute(&second), Err(ExecutionError::OutOfOrder { .. })));
     bench.executor.execute(&first).unwrap();
     assert!(matches!(bench.executor.execute(&first), Err(ExecutionError::OutOfOrder { .. })));

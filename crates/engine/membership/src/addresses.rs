@@ -107,7 +107,8 @@ impl AddressBook {
         let places =
             committee.members.iter().map(|member| self.place(&member.consensus_key).unwrap_or(&nowhere));
         let all = |part: fn(&NodeAddress) -> &String| places.clone().map(part).cloned().collect();
-        let (addresses, http) = (all(|place| &place.address), all(|place| &place.http));
+        let addresses = all(|place| &place.address);
+        let http = all(|place| &place.http);
         (CommitteeFile { committee: committee.clone(), addresses, http }, all(|place| &place.name))
     }
 

@@ -32,7 +32,8 @@ struct ReportedNewcomer {
 
 impl PeerReport {
     fn entry(&self, newcomer: &Member) -> Option<&ReportedNewcomer> {
-        let (consensus_key, link_key) = (newcomer.consensus_key.to_hex(), newcomer.link_key.to_hex());
+        let consensus_key = newcomer.consensus_key.to_hex();
+        let link_key = newcomer.link_key.to_hex();
         let mut entries = self.changes.iter().flat_map(|change| &change.come);
         entries.find(|entry| entry.consensus_key == consensus_key && entry.link_key == link_key)
     }
@@ -61,7 +62,8 @@ pub(crate) struct Contacts(BTreeMap<PublicKey, Contact>);
 impl Contacts {
     pub(crate) fn on_attempt(&mut self, peer: PublicKey, address: &str, answered: Option<PublicKey>) {
         if self.0.get(&peer).is_none_or(|last| last.address != address || last.answered != answered) {
-            let (address, reported) = (address.into(), NewcomerObstacle::default());
+            let address = address.into();
+            let reported = NewcomerObstacle::default();
             self.0.insert(peer, Contact { address, answered, reported, reached_us_at: None });
         }
     }
@@ -70,8 +72,8 @@ impl Contacts {
     pub(crate) fn on_report(&mut self, peer: &Member, me: &Member, report: &PeerReport) {
         let Some(contact) = self.0.get_mut(&peer.consensus_key) else { return };
         let code = report.entry(peer).map(|entry| entry.obstacle.as_str()).unwrap_or_default();
-        (contact.reported, contact.reached_us_at) =
-            (NewcomerObstacle::from_report(code), report.reached_at(me));
+        contact.reported = NewcomerObstacle::from_report(code);
+        contact.reached_us_at = report.reached_at(me);
     }
 
     /// An attempt at any other address does not count.

@@ -34,7 +34,8 @@ pub enum ExchangeStep {
 impl Exchange {
     /// Begins an exchange, and returns the first messages to send.
     pub fn begin(&mut self, state: &MembershipState) -> Vec<ToReplica> {
-        (self.ours, self.search) = (state.lineage.epoch(), None);
+        self.ours = state.lineage.epoch();
+        self.search = None;
         self.from = self.peer_epoch.unwrap_or(Epoch(self.ours.0.saturating_sub(1))).min(self.ours);
         messages(state, self.from, self.ours)
     }
@@ -55,7 +56,8 @@ impl Exchange {
             return self.search_fork(state, search);
         }
         self.peer_epoch = Some(news.epoch);
-        let (lineage, ours) = (&state.lineage, self.ours);
+        let lineage = &state.lineage;
+        let ours = self.ours;
         let is_ours =
             lineage.committee(news.epoch).is_some_and(|known| known.config_digest() == news.gossip.committee);
         if (news.epoch > lineage.epoch() && lineage.epoch() > ours)

@@ -170,7 +170,8 @@ impl Peer {
             return self.rest(state.now);
         };
         self.address.clone_from(&place.address);
-        let (deadline, goal) = (state.now.plus(EXCHANGE_TIMEOUT_US), self.history.goal(state.now, executed));
+        let deadline = state.now.plus(EXCHANGE_TIMEOUT_US);
+        let goal = self.history.goal(state.now, executed);
         self.phase = Phase::Exchanging { deadline, goal };
         let messages = self.exchange.begin(state);
         self.ask(outbox, None, messages, GOSSIP_TIMEOUT_US);

@@ -170,7 +170,8 @@ impl Outbox {
         timeout_us: u64,
         verifier: Option<Arc<CopyVerifier>>,
     ) {
-        let (id, address) = (self.next_id(), address.into());
+        let id = self.next_id();
+        let address = address.into();
         self.latest.insert(channel, id);
         let request = Request { channel, address, link_key, messages, timeout_us, id, verifier };
         self.outputs.push(Output::Request(request));

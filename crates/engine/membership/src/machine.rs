@@ -139,7 +139,9 @@ impl Membership {
         let entered = (runtime.role == Role::Member).then(|| runtime.lineage.epoch());
         self.state.own = NodeStatus { may_vote: runtime.may_vote, entered };
         self.state.is_newcomer = runtime.role == Role::Newcomer;
-        (self.runtime, self.submitted, self.has_retired_previous_epoch) = (Some(runtime), None, false);
+        self.runtime = Some(runtime);
+        self.submitted = None;
+        self.has_retired_previous_epoch = false;
         self.slowest = None;
     }
 
@@ -151,7 +153,8 @@ impl Membership {
 
     /// Stops the runtime. No output for the ledger follows until the next runtime starts.
     pub fn stop_runtime(&mut self) {
-        (self.state.own.entered, self.copier) = (None, None);
+        self.state.own.entered = None;
+        self.copier = None;
         self.outbox.outputs.retain(|output| matches!(output, Output::Request(_) | Output::Close(_)));
         self.outbox.close(|channel| matches!(channel, Channel::Copy(_)));
     }

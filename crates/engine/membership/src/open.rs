@@ -62,7 +62,8 @@ impl Entry {
         let consents =
             self.change.come.iter().map(|member| self.consents.get(&member.consensus_key).copied());
         let consents = BoundedVec::truncated(consents.collect::<Option<_>>()?);
-        let (change, is_agreed) = (self.change.clone(), approvals.len() == quorum);
+        let change = self.change.clone();
+        let is_agreed = approvals.len() == quorum;
         is_agreed.then(|| SignedChange { change, approvals: BoundedVec::truncated(approvals), consents })
     }
 
@@ -135,7 +136,8 @@ pub(crate) fn check_withdrawal(
     member: ReplicaId,
     signature: &Signature,
 ) -> bool {
-    let (bytes, signature) = (withdrawal_bytes(committee, change), *signature);
+    let bytes = withdrawal_bytes(committee, change);
+    let signature = *signature;
     let check = committee.member(member).map(|member| Check { key: member.consensus_key, bytes, signature });
     check.is_some_and(|check| verifier.verify_one(&check))
 }
@@ -176,7 +178,9 @@ impl OpenChanges {
         received: &PendingChange,
         has_changed: &mut bool,
     ) -> Result<(), Forged> {
-        let (id, committee, change) = (received.change.id(), lineage.present(), &received.change);
+        let id = received.change.id();
+        let committee = lineage.present();
+        let change = &received.change;
         // Ignore changes that have expired or expire too late, so that no entry can be held
         // indefinitely. The extra day allows for clock differences. H42: this check also makes a
         // program ignore versions of changes that it does not know.
@@ -205,7 +209,9 @@ impl OpenChanges {
                     unwanted.min_by_key(|entry| entry.change.deadline()).map(|entry| entry.change.id());
                 self.entries.retain(|id, _| Some(*id) != oldest);
             }
-            let (approvals, withdrawals, consents) = ([(member, signature)].into(), [].into(), [].into());
+            let approvals = [(member, signature)].into();
+            let withdrawals = [].into();
+            let consents = [].into();
             self.entries.insert(
                 id,
                 Entry { change: change.clone(), kept_for: member, approvals, withdrawals, consents },
@@ -218,7 +224,8 @@ impl OpenChanges {
             self.entries.entry(id).and_modify(|entry| entry.approvals.extend(repeated));
         }
         let Some(entry) = self.entries.get_mut(&id) else { return Ok(()) };
-        let (before, taken) = (entry.signatures(), entry.take(verifier, committee, received));
+        let before = entry.signatures();
+        let taken = entry.take(verifier, committee, received);
         *has_changed |= entry.signatures() > before;
         taken
     }

@@ -95,10 +95,12 @@ impl MembershipState {
     }
 
     fn newcomer_facts(&self, entry: &Entry, member: &Member, me: &PublicKey) -> NewcomerFacts {
-        let (key, has_consented) = (&member.consensus_key, entry.has_consent(&member.consensus_key));
+        let key = &member.consensus_key;
+        let has_consented = entry.has_consent(&member.consensus_key);
         if key == me {
             let reaches_quorum = self.is_quorum(|member| self.heard(member).is_some());
-            let (reach, may_vote) = (ContactResult::Reached, self.own.may_vote);
+            let reach = ContactResult::Reached;
+            let may_vote = self.own.may_vote;
             let reported = self.copy.obstacle(reaches_quorum, self.stable.is_some());
             return NewcomerFacts { reach, may_vote, has_consented, has_caught_up: true, reported };
         }
@@ -127,7 +129,8 @@ impl MembershipState {
 
     /// H6: the reason why a change has to wait, apart from missing approvals.
     fn obstacle(&self, entry: &Entry, quorum: Quorum, me: &PublicKey) -> Option<Explanation> {
-        let (present, change) = (self.lineage.present(), &entry.change);
+        let present = self.lineage.present();
+        let change = &entry.change;
         let answers = |member: &Member| member.consensus_key == *me || self.heard(member).is_some();
         let numbers = |is_selected: &dyn Fn(&Member) -> bool| -> Vec<u16> {
             (0..)
@@ -186,8 +189,8 @@ impl MembershipState {
             if entry.has_consent(key) { 100 } else { u8::try_from(share.min(99)).unwrap_or(0) }
         };
         let report = |entry: &Entry| {
-            let (change, approved_by) =
-                (&entry.change, entry.approvals().map(|(id, _)| id.0).collect::<Vec<_>>());
+            let change = &entry.change;
+            let approved_by = entry.approvals().map(|(id, _)| id.0).collect::<Vec<_>>();
             let obstacle = (approved_by.len() >= quorum.quorum()).then(|| {
                 self.obstacle(entry, quorum, me).unwrap_or_else(|| ClusterObstacle::Ordering.explain())
             });

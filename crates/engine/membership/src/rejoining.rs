@@ -82,8 +82,9 @@ impl MembershipState {
         if self.open.wanted().any(is_own) {
             return;
         }
-        let (address, http, name) =
-            (saved.place.address.clone(), saved.place.http.clone(), saved.place.name.clone());
+        let address = saved.place.address.clone();
+        let http = saved.place.http.clone();
+        let name = saved.place.name.clone();
         let come = vec![Learner { member: node.member, address, http, name }];
         let proposed = self
             .draft(MembershipChangeRequest { mode: None, leave: vec![old], come })
@@ -118,12 +119,14 @@ impl MembershipState {
             .wanted()
             .filter_map(|entry| Some((entry.change.id(), self.request_in(entry)?)))
             .collect();
-        let (present, known) = (self.lineage.present(), std::mem::take(&mut self.rejoining.requests));
+        let present = self.lineage.present();
+        let known = std::mem::take(&mut self.rejoining.requests);
         self.rejoining.contested.retain(|old, _| present.has_key(old));
         self.rejoining.approved.retain(|old, _| present.has_key(old));
         for (id, new) in open {
             let mut request = known.get(&id).copied().unwrap_or(new);
-            let (old, is_own) = (request.old, request.member.consensus_key == key.public_key());
+            let old = request.old;
+            let is_own = request.member.consensus_key == key.public_key();
             let is_ignored = injected_bugs::is_on(Bug::OnlineMemberRejoins);
             let is_running = !is_ignored && (is_own || self.has_outlived(&request, is_linked(old)));
             let is_offline = is_ignored || !is_linked(old) && self.heard(&request.member).is_none();
@@ -211,14 +214,16 @@ impl MembershipState {
 
     /// Returns the request if a member asks with this change to be replaced by one new machine.
     fn request_in(&self, entry: &Entry) -> Option<Request> {
-        let (change, present) = (&entry.change, self.lineage.present());
+        let change = &entry.change;
+        let present = self.lineage.present();
         let (&[old], [new]) = (&change.leave[..], &change.come[..]) else { return None };
         // An automatic approval is still watched after the member has withdrawn its request.
         let has_asked = entry.is_approved_by(old)
             || present.member(old).is_some_and(|member| self.is_approved_automatically(&change.id(), member))
             || injected_bugs::is_on(Bug::AnybodyRequestsRejoining);
         let member = *present.member(old).filter(|_| has_asked && change.mode == present.mode)?;
-        let (new, seen_at) = (new.consensus_key, self.now);
+        let new = new.consensus_key;
+        let seen_at = self.now;
         Some(Request { old, member, new, seen_at, offline_since: None, is_contested: false })
     }
 

@@ -109,7 +109,8 @@ impl MembershipState {
         changes: Vec<PendingChange>,
         addresses: Vec<SignedAddress>,
     ) {
-        let (changes, addresses) = (BoundedVec::truncated(changes), BoundedVec::truncated(addresses));
+        let changes = BoundedVec::truncated(changes);
+        let addresses = BoundedVec::truncated(addresses);
         // Ignore the result, because the caller checks whether the data was accepted.
         let _ = self.take(&MembershipGossip {
             committee: committee.config_digest(),
@@ -127,8 +128,8 @@ impl MembershipState {
     ) -> Result<SignedAddress, ChangeRejection> {
         let time = self.addresses.next_time(&of, self.wall);
         let body = || {
-            let (address, http) =
-                (Blob::new(place.address.clone().into())?, Blob::new(place.http.clone().into())?);
+            let address = Blob::new(place.address.clone().into())?;
+            let http = Blob::new(place.http.clone().into())?;
             Some(Address {
                 of,
                 by: key.public_key(),
@@ -153,7 +154,8 @@ impl MembershipState {
             return Err(bad_address(&place));
         }
         let lineage = &self.lineage;
-        let (present, too_many) = (lineage.present(), ChangeError::from(QuorumError::TooMany(come.len())));
+        let present = lineage.present();
+        let too_many = ChangeError::from(QuorumError::TooMany(come.len()));
         leave.sort_unstable();
         let change = Change {
             mode: mode.unwrap_or(present.mode),

@@ -137,7 +137,8 @@ impl MembershipState {
 
     /// Sets the monotonic time and the wall-clock time that all following calls use.
     pub const fn set_time(&mut self, now: Instant, wall: WallTime) {
-        (self.now, self.wall) = (now, wall);
+        self.now = now;
+        self.wall = wall;
     }
 
     /// Returns a number that grows whenever there is news that the peers should receive.
@@ -229,7 +230,8 @@ impl MembershipState {
 
     /// Runs an update, and increments the version if the update reports news.
     fn change<T>(&mut self, update: impl FnOnce(&mut Self, &dyn Verify, &mut bool) -> T) -> T {
-        let (verifier, mut has_changed) = (Arc::clone(&self.verifier), false);
+        let verifier = Arc::clone(&self.verifier);
+        let mut has_changed = false;
         let outcome = update(self, &*verifier, &mut has_changed);
         self.version += u64::from(has_changed);
         outcome
@@ -255,7 +257,8 @@ impl MembershipState {
                 break;
             }
         }
-        let (lineage, now) = (Arc::clone(&self.lineage), self.wall);
+        let lineage = Arc::clone(&self.lineage);
+        let now = self.wall;
         let present = lineage.present();
         // H2: approvals are valid only within their epoch.
         if received.committee == present.config_digest() {
@@ -269,10 +272,12 @@ impl MembershipState {
                 *has_changed |= self.set_stable(stable.clone());
             }
         }
-        let (peers, clients) = (self.peers(), Domain::clients(&present.cluster_id()));
+        let peers = self.peers();
+        let clients = Domain::clients(&present.cluster_id());
         let previous = self.previous_keys();
         for signed in &received.addresses {
-            let (of, by) = (signed.body.of, signed.body.by);
+            let of = signed.body.of;
+            let by = signed.body.by;
             let is_by = |(id, _)| present.member(id).is_some_and(|member| member.consensus_key == by);
             let is_proposer =
                 || self.open.wanted().any(|entry| entry.adds_member(&of) && entry.approvals().any(is_by));
@@ -352,7 +357,8 @@ impl MembershipState {
 
     fn switch_to(&mut self, lineage: CommitteeChain) {
         self.earlier_stable = self.stable.take().or_else(|| self.earlier_stable.take());
-        (self.lineage, self.open) = (Arc::new(lineage), OpenChanges::default());
+        self.lineage = Arc::new(lineage);
+        self.open = OpenChanges::default();
     }
 
     fn is_later(&self, stable: &CheckpointCertificate) -> bool {
@@ -390,7 +396,8 @@ impl MembershipState {
     /// Removes expired changes, and the data about the machines that they would have added.
     pub(crate) fn prune(&mut self) {
         self.version += u64::from(self.open.remove_expired(self.wall));
-        let (peers, previous) = (self.peers(), self.previous_keys());
+        let peers = self.peers();
+        let previous = self.previous_keys();
         self.addresses.retain(|key| peers.contains_key(key) || previous.contains(key));
         self.contacts.retain(|key| peers.contains_key(key));
         self.heard.retain(|_, heard| self.now.since(heard.at) < STATUS_VALID_US);

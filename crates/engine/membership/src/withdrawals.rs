@@ -29,7 +29,8 @@ impl Withdrawals {
         (verifier, lineage): (&dyn Verify, &CommitteeChain),
         received: &PendingChange,
     ) -> Result<PendingChange, Forged> {
-        let (change, key) = (&received.change, (received.change.deadline(), received.change.id()));
+        let change = &received.change;
+        let key = (received.change.deadline(), received.change.id());
         let committee = lineage.present();
         let known = self.0.iter().filter_map(|(member, held)| Some((*member, held.get(&key)?.1)));
         let mut all: BTreeMap<ReplicaId, Signature> = known.collect();

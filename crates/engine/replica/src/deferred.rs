@@ -96,7 +96,8 @@ impl Replica {
                 self.rules.is_endorsed(rank, id) && self.rules.lacks_batches(&id)
             };
             let Some(batches) = proposal.batches.take_if(is_ready) else { continue };
-            let (from, skipped) = (proposal.leader, batches.unchecked() as u64);
+            let from = proposal.leader;
+            let skipped = batches.unchecked() as u64;
             let sequence = *proposal.endorsed.insert(batches.block().0.sequence);
             actions.push(Action::Note(Note::Unverified { sequence }));
             self.counters.signatures_endorsed = self.counters.signatures_endorsed.saturating_add(skipped);
@@ -138,7 +139,8 @@ impl Replica {
             let proposal = &mut self.intake.deferred.0[index];
             let is_overdue = proposal.job.is_none() && (proposal.due <= at.now || !may_wait);
             let Some(batches) = proposal.batches.as_mut().filter(|_| is_overdue) else { continue };
-            let (from, checks) = (proposal.leader, batches.take_checks());
+            let from = proposal.leader;
+            let checks = batches.take_checks();
             let job = self.intake.next_job_id();
             self.intake.deferred.0[index].job = Some(job);
             self.counters.endorsements_missed = self.counters.endorsements_missed.saturating_add(1);

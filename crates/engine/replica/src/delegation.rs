@@ -73,7 +73,8 @@ impl Delegation {
         let signatures = pending.client_signatures();
         // Invalid signatures take much longer to find, so a liar could use them to extend the wait.
         if signatures >= self.signatures_min && verdicts.iter().all(|is_valid| *is_valid) {
-            let (old, new) = (self.signature_ns, took_us.saturating_mul(1_000) / signatures as u64);
+            let old = self.signature_ns;
+            let new = took_us.saturating_mul(1_000) / signatures as u64;
             self.signature_ns = if old == 0 { new } else { old - old / 4 + new / 4 };
         }
     }
@@ -88,14 +89,16 @@ impl Delegation {
         now: Instant,
     ) -> Option<Instant> {
         let Message::Propose(propose) = pending.message() else { return None };
-        let (header, signatures) = (&propose.header.body, pending.client_signatures());
+        let header = &propose.header.body;
+        let signatures = pending.client_signatures();
         // Only the leader can start a measurement. Another liar can still lower an honest
         // verifier's score, by delaying the parent block that the verifier must prepare first (N6).
         // The replica then verifies more blocks itself, as it would without delegation.
         if signatures < self.signatures_min || from != header.leader {
             return None;
         }
-        let (rank, id) = (header.rank(), propose.prepare.body.id);
+        let rank = header.rank();
+        let id = propose.prepare.body.id;
         let verifying_us = self.signature_ns.saturating_mul(signatures as u64) / 1_000;
         let wait_us = verifying_us.saturating_mul(WAIT_FACTOR).saturating_add(self.slack_us);
         // A wait that ends too soon costs little, because the endorsement can still overtake this

@@ -77,7 +77,9 @@ impl Intake {
     ) -> Self {
         let n = checker.keyring().quorum().n();
         let peers = (0..n).map(|_| Peer::default()).collect();
-        let (jobs, next_job, deferred) = (BTreeMap::new(), JobId::default(), DeferredProposals::default());
+        let jobs = BTreeMap::new();
+        let next_job = JobId::default();
+        let deferred = DeferredProposals::default();
         Self { checker, scheme, peers, me, jobs, next_job, now: Instant(0), delegation, deferred }
     }
 
@@ -195,7 +197,8 @@ impl Intake {
     /// Starts the jobs for later frames while the first is being verified, so that they run in
     /// parallel.
     fn look_ahead(&mut self, from: ReplicaId, filter: &impl Filter, actions: &mut Vec<Action>) {
-        let (mut index, mut opened_bytes) = (0, 0usize);
+        let mut index = 0;
+        let mut opened_bytes = 0usize;
         while index < MAX_OPENED_PER_PEER {
             let peer = &mut self.peers[from.index()];
             let Some(entry) = peer.line.get_mut(index) else { break };

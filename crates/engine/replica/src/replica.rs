@@ -75,7 +75,8 @@ impl Replica {
         now: Instant,
         wall: WallTime,
     ) -> (Self, Vec<Action>) {
-        let (me, committee) = (config.me, config.committee.clone());
+        let me = config.me;
+        let committee = config.committee.clone();
         let Ok(quorum) = committee.quorum() else {
             unreachable!("the committee is too small or too large, which loading it should have detected");
         };

@@ -87,7 +87,8 @@ impl Signer {
             }
             Draft::Suspect(suspect) => Message::Suspect(self.sign(suspect)),
             Draft::ViewChange { head, certificate, timeout } => {
-                let (head, certificate) = (self.sign(head), certificate.map(|certificate| *certificate));
+                let head = self.sign(head);
+                let certificate = certificate.map(|certificate| *certificate);
                 Message::ViewChange(Box::new(ViewChange { head, certificate, timeout: *timeout }))
             }
             Draft::NewView { body, certificate } => {

@@ -147,7 +147,8 @@ impl Change {
     /// # Errors
     /// Fails if a committee with the quorum sizes `present` may not make this change.
     pub fn quorum_after(&self, present: Quorum) -> Result<Quorum, ChangeError> {
-        let (leave, joining) = (self.leave.len(), self.come.len());
+        let leave = self.leave.len();
+        let joining = self.come.len();
         if !self.leave.is_sorted_by(|a, b| a < b) || !self.leave.iter().all(|id| present.has(*id)) {
             return Err(ChangeError::Strangers);
         }

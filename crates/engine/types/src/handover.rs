@@ -62,7 +62,8 @@ impl SequenceOffset {
     /// Returns the origin for a successor cluster that continues after the block `header`.
     #[must_use]
     pub fn after(&self, header: &Header) -> Self {
-        let (sequence, time) = (header.sequence, header.time);
+        let sequence = header.sequence;
+        let time = header.time;
         Self { sequence: self.number_of(sequence), time: self.time_of(sequence, time) }
     }
 }

@@ -92,9 +92,11 @@ pub struct IncrementalRoot {
 impl IncrementalRoot {
     /// Appends a leaf hash.
     pub fn push(&mut self, leaf: Digest) {
-        let (mut height, mut digest) = (0, leaf);
+        let mut height = 0;
+        let mut digest = leaf;
         while let Some((_, left)) = self.whole.pop_if(|(other, _)| *other == height) {
-            (height, digest) = (height + 1, node(&left, &digest));
+            height = height + 1;
+            digest = node(&left, &digest);
         }
         self.whole.push((height, digest));
     }
@@ -195,7 +197,8 @@ impl Tree {
         if !is_rising || positions.last().is_some_and(|last| *last >= leaves) {
             return None;
         }
-        let (mut known, mut siblings) = (positions.to_vec(), Vec::<Digest>::new());
+        let mut known = positions.to_vec();
+        let mut siblings = Vec::<Digest>::new();
         for level in &self.levels {
             for pair in known.chunk_by(|item, next| item / 2 == next / 2) {
                 if let [alone] = pair {
@@ -228,7 +231,8 @@ impl MultiProof {
         if !is_rising || level.last()?.0 >= self.count {
             return None;
         }
-        let (mut width, mut siblings) = (self.count, self.siblings.iter());
+        let mut width = self.count;
+        let mut siblings = self.siblings.iter();
         while width > 1 {
             let mut above = Vec::with_capacity(level.len());
             for pair in level.chunk_by(|(item, _), (next, _)| item / 2 == next / 2) {
@@ -241,7 +245,8 @@ impl MultiProof {
                 };
                 above.push((at / 2, parent));
             }
-            (level, width) = (above, width.div_ceil(2));
+            level = above;
+            width = width.div_ceil(2);
         }
         let (_, root) = level.first()?;
         siblings.next().is_none().then_some(*root)
@@ -256,7 +261,9 @@ impl Path {
         if self.index >= self.count {
             return None;
         }
-        let (mut digest, mut at, mut width) = (leaf, self.index, self.count);
+        let mut digest = leaf;
+        let mut at = self.index;
+        let mut width = self.count;
         let mut siblings = self.siblings.iter();
         while width > 1 {
             if at % 2 == 1 {

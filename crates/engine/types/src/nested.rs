@@ -97,7 +97,8 @@ fn operation_leaf(
 }
 
 fn operation_leaves(request: &Request) -> Vec<Digest> {
-    let (id, body) = (request.digest(), &request.body);
+    let id = request.digest();
+    let body = &request.body;
     let leaves = body.operations.iter().zip(0..).map(|(operation, index)| {
         let author = operation.author.as_ref().map(|author| &author.key).filter(|key| **key != body.session);
         operation_leaf((&id, index), operation.query, author, &operation.payload)
@@ -137,7 +138,9 @@ pub(crate) fn leaf(request: &Request) -> Digest {
 
 /// Returns the siblings of operation `index`, lowest level first, and from left to right.
 fn siblings(request: &Request, index: usize) -> Vec<Digest> {
-    let (mut level, mut at, mut found) = (operation_leaves(request), index, Vec::new());
+    let mut level = operation_leaves(request);
+    let mut at = index;
+    let mut found = Vec::new();
     for _ in 0..LEVELS {
         let family = children(&level, at / WIDTH).into_iter().enumerate();
         found.extend(family.filter(|(child, _)| *child != at % WIDTH).map(|(_, digest)| digest));
@@ -166,7 +169,8 @@ pub fn leaf_from(operation: &PayloadLeaf, payload: &[u8], siblings: &[Digest; SI
     for [first, second, third] in siblings.as_chunks().0 {
         let mut family = [digest, *first, *second, *third];
         family[..=at % WIDTH].rotate_left(1);
-        (digest, at) = (node(&family), at / WIDTH);
+        digest = node(&family);
+        at = at / WIDTH;
     }
     Some(request_leaf(session, *nonce, request, &digest))
 }

@@ -158,7 +158,8 @@ impl Quorum {
 /// startup messages.
 impl fmt::Display for Quorum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (n, votes) = (self.n, self.quorum());
+        let n = self.n;
+        let votes = self.quorum();
         let s = |count| if count == 1 { "" } else { "s" };
         match self.mode {
             Mode::Byzantine => {

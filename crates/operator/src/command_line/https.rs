@@ -93,7 +93,8 @@ impl HttpsOptions {
             path.map_err(|error| Failure::usage(format!("cannot resolve the path of a PEM file: {error}")))
         };
         let mut config = HttpsConfig::new(host.clone());
-        (config.listen, config.behind_proxy) = (self.https_listen, self.behind_proxy);
+        config.listen = self.https_listen;
+        config.behind_proxy = self.behind_proxy;
         (config.cert, config.key) = (absolute(&self.cert)?, absolute(&self.key)?);
         (config.acme_directory, config.acme_root) = (self.acme_directory.clone(), absolute(&self.acme_root)?);
         config.accept_acme_terms = self.accept_acme_terms;

@@ -142,7 +142,8 @@ pub(super) fn describe_damage(damage: &[String]) -> String {
 
 pub(super) fn print(dir: &Path, summary: &Summary, output: Output, headline: &str) -> Result<(), Failure> {
     let mut shown = json!(summary);
-    (shown["valid"], shown["dir"]) = (json!(true), json!(dir.to_string_lossy()));
+    shown["valid"] = json!(true);
+    shown["dir"] = json!(dir.to_string_lossy());
     output.print(&shown, |_| {
         let Summary { block, cluster, blobs, missing_blobs, repaired_blobs, .. } = summary;
         let mebibytes = summary.blob_bytes.div_ceil(1 << 20);
@@ -175,7 +176,9 @@ pub(super) fn age(summary: &Summary) -> String {
 
 /// Describes a replica's last backup in one sentence.
 pub(super) fn describe(last: &backup::LastBackup) -> String {
-    let (age, block, dir) = (age(&last.summary), last.summary.block, last.dir.display());
+    let age = age(&last.summary);
+    let block = last.summary.block;
+    let dir = last.dir.display();
     format!("the last backup is {age} old, ends at block {block}, and was saved in {dir}")
 }
 

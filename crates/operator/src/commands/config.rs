@@ -183,7 +183,9 @@ fn agreed() -> impl Iterator<Item = Explanation> {
 
 /// Parses the commented default configuration. The comment above each setting is its explanation.
 fn explained(text: &str) -> Vec<Explanation> {
-    let (mut section, mut about, mut found) = (String::new(), String::new(), Vec::new());
+    let mut section = String::new();
+    let mut about = String::new();
+    let mut found = Vec::new();
     for line in text.lines() {
         if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
             section = name.to_string();

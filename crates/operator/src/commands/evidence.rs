@@ -157,8 +157,8 @@ impl Verify {
             Some(path) => lineage_at(path)?,
             None => lineage_at(&self.home_dir.committee_path()?)?,
         };
-        let (proof, committees) =
-            (self.read()?, lineage.committees().into_iter().map(|(_, committee)| committee));
+        let proof = self.read()?;
+        let committees = lineage.committees().into_iter().map(|(_, committee)| committee);
         let Some(mut entry) = EvidenceChecker::new(committees.collect())?.describe(&proof) else {
             if output == Output::Json {
                 output.print(&json!({"valid": false, "id": proof.id().to_hex()}), |_| String::new())?;

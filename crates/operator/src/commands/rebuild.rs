@@ -52,7 +52,8 @@ impl Rebuild {
                 note(&format!("executed {done} of {total} blocks"));
             }
         };
-        let (mut changed, mut is_approved) = (0, false);
+        let mut changed = 0;
+        let mut is_approved = false;
         let approve = |blocks: &[Sequence]| {
             show(blocks);
             changed = blocks.len();

@@ -28,7 +28,8 @@ pub struct Reject {
 
 impl Reject {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let (id, home) = (self.id.as_str(), self.home_dir.path());
+        let id = self.id.as_str();
+        let home = self.home_dir.path();
         let block = CommandName::block_in(id).ok_or_else(|| {
             Failure::usage(format!("\"{id}\" is not a command's ID. Copy the ID from `outvote doctor`"))
         })?;

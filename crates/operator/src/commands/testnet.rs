@@ -81,7 +81,8 @@ impl Testnet {
                 format!("  outvote start --home {}{host}", shell_word(home))
             };
             let starts: Vec<String> = homes.iter().enumerate().map(start).collect();
-            let (http, peer) = (self.starting_port, self.starting_port + PEER_PORT_OFFSET);
+            let http = self.starting_port;
+            let peer = self.starting_port + PEER_PORT_OFFSET;
             let others = if self.hosts.is_empty() { "the following ports" } else { "the same ports" };
             let ports = format!("replica 0 uses http://127.0.0.1:{http} and port {peer}, and the others use");
             format!("cluster {cluster}\n{ports} {others}\nstart each replica:\n{}", starts.join("\n"))

@@ -160,7 +160,8 @@ async fn request_status(client: &Client, id: ReplicaId) -> Option<StatusResponse
     let inspect = || tokio::time::timeout(RESPONSE_TIMEOUT, client.inspect(id, "status"));
     let first = StatusResponse::parse(&inspect().await.ok()?.ok()?)?;
     // The first request may have waited for the connection, so read the clock with a second one.
-    let (asked_us, asked_at) = (now_us(), Instant::now());
+    let asked_us = now_us();
+    let asked_at = Instant::now();
     let second = inspect().await.ok().and_then(Result::ok);
     let took = asked_at.elapsed();
     let Some(mut second) = second.as_deref().and_then(StatusResponse::parse) else { return Some(first) };

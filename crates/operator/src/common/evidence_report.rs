@@ -116,7 +116,8 @@ pub(crate) async fn verify(
         return Ok(Proofs::default());
     }
     let checker = EvidenceChecker::new(committees_until(connector, file).await)?;
-    let (mut found, mut examined) = (Vec::<VerifiedProof>::new(), BTreeSet::new());
+    let mut found = Vec::<VerifiedProof>::new();
+    let mut examined = BTreeSet::new();
     for proof in offered.into_iter().filter(|proof| examined.insert(*proof)) {
         let Some(mut entry) = read_evidence(proof).ok().and_then(|read| checker.describe(&read)) else {
             continue;
@@ -137,7 +138,8 @@ async fn committees_until(connector: &Connector, file: &CommitteeFile) -> Vec<Co
     /// The full-screen view asks for a report every second, so the proofs are fetched only once.
     static FETCHED: Mutex<Option<CommitteeChain>> = Mutex::new(None);
     let fetched = || FETCHED.lock().unwrap_or_else(PoisonError::into_inner);
-    let (current, epoch) = (&file.committee, file.committee.epoch());
+    let current = &file.committee;
+    let epoch = file.committee.epoch();
     let includes_current = |lineage: &CommitteeChain| lineage.committee(epoch) == Some(current);
     let mut lineage = fetched().clone().filter(includes_current);
     if lineage.is_none() && epoch.0 > 0 {

@@ -130,7 +130,8 @@ mod tests {
     #[test]
     fn a_liar_cannot_blame_an_honest_replica_for_a_fork() {
         let fork = |signers: [u16; 2]| -> ForkStatus { from_value(json!({"signed_both": signers})).unwrap() };
-        let (honest, lie) = (fork([1, 2]), fork([0, 3]));
+        let honest = fork([1, 2]);
+        let lie = fork([0, 3]);
         assert_eq!(confirmed_fork(&[&honest, &lie, &honest], 1).unwrap().signed_both, [1, 2]);
     }
 }

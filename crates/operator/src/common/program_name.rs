@@ -67,7 +67,8 @@ pub(crate) fn with_whole_commands(error: &str) -> String {
 
 /// Replaces `outvote` with `name` wherever it starts an operator command.
 pub fn renamed(text: &str, name: &str) -> String {
-    let (mut result, mut copied) = (String::new(), 0);
+    let mut result = String::new();
+    let mut copied = 0;
     for (start, _) in text.match_indices("outvote ") {
         let end = start + OUTVOTE.len();
         let starts_word = start == 0 || text[..start].ends_with([' ', '\n', '`']);

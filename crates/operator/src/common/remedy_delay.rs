@@ -28,7 +28,8 @@ mod tests {
 
     #[test]
     fn network_advice_appears_only_for_an_obstacle_that_lasts() {
-        let (delay, start) = (RemedyDelay::default(), Instant::now());
+        let delay = RemedyDelay::default();
+        let start = Instant::now();
         assert_eq!(delay.sentence("unreachable", "Fix it", start), "");
         assert_eq!(delay.sentence("few-members-reach-it", "Fix it", start + DELAY), " Fix it.");
         assert_eq!(delay.sentence("different-state", "Fix it", start + DELAY), " Fix it.");

@@ -33,9 +33,12 @@ pub fn reorder(argv: Vec<OsString>, program: &Command) -> Vec<OsString> {
     let Some(Grammar { start, before_text, is_optional, options }) = find(&argv, program) else {
         return argv;
     };
-    let (mut before, mut arguments, mut at) = (argv[..start].to_vec(), Vec::new(), start);
+    let mut before = argv[..start].to_vec();
+    let mut arguments = Vec::new();
+    let mut at = start;
     while at < argv.len() {
-        let (word, rest) = (&argv[at], &argv[at..]);
+        let word = &argv[at];
+        let rest = &argv[at..];
         let is_expected = arguments.len() == before_text;
         if word == END_OF_OPTIONS && (!is_expected || rest.len() > 1) {
             arguments.extend_from_slice(&rest[1..]);

@@ -12,7 +12,8 @@ pub(crate) fn missing(replica: &MemberStatus, report: &ClusterStatus) -> Option<
             .then(|| "blobs (uploaded files) may be missing, because it is still counting them".into());
     }
     let blobs = replica.blobs.filter(|blobs| blobs.missing > 0)?;
-    let (missing, total) = (blobs.missing, blobs.stored.saturating_add(blobs.missing));
+    let missing = blobs.missing;
+    let total = blobs.stored.saturating_add(blobs.missing);
     Some(format!("{missing} of {total} blobs (uploaded files) are missing"))
 }
 

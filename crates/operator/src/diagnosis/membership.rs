@@ -115,7 +115,8 @@ pub(crate) fn describe_change(change: &ChangeStatus, report: &ClusterStatus) -> 
     if change.mode != report.mode {
         parts.push(format!("the mode becomes {}", change.mode.name()));
     }
-    let (id, approvers) = (short(&change.id.to_hex()), among(&change.approved_by));
+    let id = short(&change.id.to_hex());
+    let approvers = among(&change.approved_by);
     let reason = Obstacle::of(change).map(|obstacle| match change.copied_percent {
         percent @ 1..100 if obstacle.reason.ends_with("copying the state") => {
             format!("{} ({percent} %)", obstacle.reason)
@@ -171,7 +172,8 @@ pub(crate) fn add_replacements(report: &mut ClusterStatus, lineage: &outvote_cry
 /// Reports a recent replacement, because the members may have approved it without their operators.
 fn replacement_text(replica: &MemberStatus) -> Option<String> {
     let age_us = now_us().saturating_sub(replica.replaced_at_us?);
-    let (label, age) = (replica_label(replica), format_duration(age_us));
+    let label = replica_label(replica);
+    let age = format_duration(age_us);
     (age_us < 7 * DAY_US)
         .then(|| format!("{label} got new keys {age} ago, because it was restored or replaced"))
 }

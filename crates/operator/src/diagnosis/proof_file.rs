@@ -13,7 +13,8 @@ pub const IS_EVIDENCE: &str = "it is evidence that a replica lied. Check it with
 /// wrapped long lines. The signatures later show whether the repaired text is authentic.
 pub fn unwrap_lines(text: &str) -> Cow<'_, str> {
     let mut whole = String::new();
-    let (mut rest, mut is_changed) = (text, false);
+    let mut rest = text;
+    let mut is_changed = false;
     while let Some((before, string)) = rest.split_once('"') {
         let end = end_of_string(string);
         let (inside, after) = string.split_at(end);

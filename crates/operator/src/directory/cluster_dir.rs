@@ -71,7 +71,8 @@ impl ClusterSettings {
     /// Returns the settings of a Byzantine-mode cluster with default parameters and the first
     /// rules version.
     pub fn of(replicas: usize, first_port: u16) -> Self {
-        let (mode, parameters) = (Mode::Byzantine, Parameters::default());
+        let mode = Mode::Byzantine;
+        let parameters = Parameters::default();
         Self { mode, replicas, first_port, demo: false, parameters, rules: 1 }
     }
 }
@@ -194,7 +195,8 @@ impl ClusterDir {
         from: Option<&SnapshotSource>,
     ) -> Result<CommitteeFile, Failure> {
         let ClusterSettings { mode, replicas, first_port, demo, parameters, rules } = cluster_settings;
-        let (mut members, mut http_addresses) = (Vec::new(), Vec::new());
+        let mut members = Vec::new();
+        let mut http_addresses = Vec::new();
         for id in 0..replicas {
             let (ListenAddresses { peer, http }, address) = self.new_addresses(first_port, id)?;
             let (_, keys) = NodeDir::init(self.home(id), peer, http)?;
@@ -326,8 +328,11 @@ impl ClusterDir {
             self.forget_announced_addresses(listen_addrs)?;
         }
         let mut file = outvote::load_committee(&path)?;
-        let (text, lineage, members) = (committee_text(&path)?, lineage_at(&path)?, self.member_dirs(&file));
-        let (mut names, handovers) = (machine_names(&text), handovers_in(&text));
+        let text = committee_text(&path)?;
+        let lineage = lineage_at(&path)?;
+        let members = self.member_dirs(&file);
+        let mut names = machine_names(&text);
+        let handovers = handovers_in(&text);
         if file.committee.demo {
             let invented = names.iter_mut().zip(FORMER_DEMO_NAMES).filter(|(name, former)| name == former);
             invented.for_each(|(name, _)| name.clear());

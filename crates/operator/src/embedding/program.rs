@@ -155,7 +155,8 @@ struct ProgramHooks {
 
 impl Hooks for ProgramHooks {
     fn open_node(&self, home: NodeDir) -> Result<Node, Failure> {
-        let (mut settings, routes) = (Settings::load(&home.config())?, Arc::clone(&self.routes));
+        let mut settings = Settings::load(&home.config())?;
+        let routes = Arc::clone(&self.routes);
         settings.network.http_hosts.extend_from_slice(&self.web.hosts);
         let web = self.web.routes()?;
         let node = Node::with_settings(home, settings, (self.application)());

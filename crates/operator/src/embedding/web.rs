@@ -45,7 +45,8 @@ pub(crate) struct Web {
 impl Web {
     /// Checks the settings, and returns the function that builds the routes.
     pub(crate) fn routes(&self) -> Result<impl FnOnce(&NodeHandle) -> AppRoutes + use<>, Failure> {
-        let (has_api, files) = (self.has_api, self.files.as_deref().map(resolve).transpose()?);
+        let has_api = self.has_api;
+        let files = self.files.as_deref().map(resolve).transpose()?;
         let policy = self.policy.as_deref().map(parse_policy).transpose()?.unwrap_or_default();
         let modules = self.modules.as_deref().map(module_routes).transpose()?.unwrap_or_default();
         Ok(move |handle: &NodeHandle| {

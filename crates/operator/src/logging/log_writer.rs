@@ -42,7 +42,8 @@ impl LogWriter {
     pub(crate) fn start() -> io::Result<(Self, FlushGuard)> {
         let (jobs, waiting) = sync_channel(LINES_WAITING_MAX);
         let lines = Self { jobs, lost: Arc::default(), is_writing: Arc::default() };
-        let (lost, is_writing) = (Arc::clone(&lines.lost), Arc::clone(&lines.is_writing));
+        let lost = Arc::clone(&lines.lost);
+        let is_writing = Arc::clone(&lines.is_writing);
         let writing = move || write_all(&waiting, &lost, &is_writing);
         std::thread::Builder::new().name("log-lines".into()).spawn(writing)?;
         Ok((lines.clone(), FlushGuard(lines)))

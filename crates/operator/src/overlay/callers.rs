@@ -37,7 +37,8 @@ impl Callers {
     /// key's packets here, so call this only if the replica does not respond through them.
     pub(crate) async fn listen(&mut self, home: &NodeDir) -> Result<(), Failure> {
         let dir = ClientDir::of_replica(home.root());
-        let (file, (files, config)) = (dir.committee()?, files_in(&dir)?);
+        let file = dir.committee()?;
+        let (files, config) = files_in(&dir)?;
         let listen = Settings::load(&home.config())?.network.listen;
         let settings = settings(&config, listen, file.committee.cluster_id())?;
         let endpoint = Arc::new(outvote_overlay::Endpoint::for_replica(&home.keys()?.link, settings));

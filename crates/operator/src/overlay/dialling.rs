@@ -24,7 +24,8 @@ pub(crate) fn connector_to(
     (key, addresses): (PublicKey, &[SocketAddr]),
     lines: &str,
 ) -> Result<Connector, Failure> {
-    let (listen, mut records) = (client_listen(addresses.iter().copied()), AddressRecords::default());
+    let listen = client_listen(addresses.iter().copied());
+    let mut records = AddressRecords::default();
     records.add(lines);
     let endpoint = outvote_overlay::Endpoint::for_client(settings(config, listen, cluster)?);
     endpoint.set_addresses(key, addresses);
@@ -37,7 +38,8 @@ pub(crate) fn connector_to(
 pub(crate) fn client_overlay(file: &CommitteeFile, relays: &[String]) -> Result<Arc<dyn Overlay>, Failure> {
     let mut config = OverlayConfig::default();
     let of_members = member_relays(&config, file);
-    (config.relays, config.mdns) = (relays.into(), relays.is_empty() && of_members.is_empty());
+    config.relays = relays.into();
+    config.mdns = relays.is_empty() && of_members.is_empty();
     // A cluster whose relays are all on loopback runs on this machine.
     let address_of = |relay: &String| relay.split_once("://")?.1.parse().ok();
     let addresses: Option<Vec<_>> = relays.iter().chain(&of_members).map(address_of).collect();
@@ -101,7 +103,8 @@ impl Overlay for OnDemand {
 }
 
 pub(super) fn client_endpoint(dir: &ClientDir) -> Result<ForwardedClient, Failure> {
-    let (file, (files, config)) = (dir.committee()?, files_in(dir)?);
+    let file = dir.committee()?;
+    let (files, config) = files_in(dir)?;
     let mut known: Vec<_> = Peers::load(&files.peers).best_addresses().collect();
     if known.is_empty() && !is_of_guest(&files, dir.path()) {
         known.push(NodeSettings::load(&files.config)?.network.listen);

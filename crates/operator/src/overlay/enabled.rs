@@ -207,7 +207,9 @@ impl Endpoint {
     /// saves its paths, and forwards this machine's commands to members with key addresses.
     pub fn follow(&mut self, handle: &NodeHandle) {
         let Some(endpoint) = self.inner.clone() else { return };
-        let (config, relay, handle) = (self.config.clone(), self.relay.clone(), handle.clone());
+        let config = self.config.clone();
+        let relay = self.relay.clone();
+        let handle = handle.clone();
         self.following = Some(tokio::spawn(async move {
             let mut saved = SavedPaths { pid: std::process::id(), ..SavedPaths::default() };
             let mut forwarder = None;
@@ -263,7 +265,8 @@ fn paths_of(endpoint: &outvote_overlay::Endpoint, file: &CommitteeFile) -> Saved
 }
 
 async fn save_paths(home: &NodeDir, paths: &SavedPaths) {
-    let (file, json) = (SavedPaths::file(home), serde_json::to_vec(paths).unwrap_or_default());
+    let file = SavedPaths::file(home);
+    let json = serde_json::to_vec(paths).unwrap_or_default();
     if let Ok(Err(error)) = tokio::task::spawn_blocking(move || files::replace(&file, &json)).await {
         tracing::warn!("`outvote status` may show outdated paths: {error}");
     }
@@ -318,7 +321,8 @@ pub(super) fn records_of(directory: &Path, keys: &[PublicKey], more: &str) -> Re
 
 /// Saves the members' records among these lines in a guest's directory.
 pub(super) fn save_records(directory: &Path, lines: &str) -> Result<(), Failure> {
-    let (mut records, path) = (AddressRecords::default(), records_file(&Files::of_guest(directory)));
+    let mut records = AddressRecords::default();
+    let path = records_file(&Files::of_guest(directory));
     records.add(lines);
     records.merge_into(&path, &link_keys(&ClientDir::new(directory).committee()?)).map_err(Failure::failed)
 }
@@ -335,7 +339,8 @@ fn files_in(dir: &ClientDir) -> Result<(Files, OverlayConfig), Failure> {
         return Ok((files, with_own_relay(&node)));
     }
     // The users are guests of a successor now, and keep the relays that they chose for the replica.
-    let (files, mut config) = (Files::of_guest(dir.path()), node.overlay.unwrap_or_default());
+    let files = Files::of_guest(dir.path());
+    let mut config = node.overlay.unwrap_or_default();
     if let Some(added) = files.config.is_file().then(|| read_config(&files.config)).transpose()?.flatten() {
         config.relays.retain(|_| !added.ignore_member_relays);
         config.relays.extend(added.relays);

@@ -73,7 +73,8 @@ impl GuestRoutes {
         hints: &[String],
         options: &RelayOptions,
     ) -> Result<Option<Self>, Failure> {
-        let (path, mut routes) = (Files::of_guest(directory).config, Self::in_link(replicas, hints));
+        let path = Files::of_guest(directory).config;
+        let mut routes = Self::in_link(replicas, hints);
         let saved = if path.is_file() { read_config(&path)?.unwrap_or_default() } else { Default::default() };
         let mut new = std::mem::replace(&mut routes.config, saved.clone()).relays;
         let contact = routes.replica.filter(|_| super::IS_AVAILABLE).map(|key| contact_of(directory, key));
@@ -110,7 +111,8 @@ impl GuestRoutes {
         (replicas, hints): (&[String], &[String]),
         new: Option<&Self>,
     ) -> Result<Connector, Failure> {
-        let (path, mut routes) = (Files::of_guest(directory).config, Self::in_link(replicas, hints));
+        let path = Files::of_guest(directory).config;
+        let mut routes = Self::in_link(replicas, hints);
         let Some(key) = routes.replica.filter(|_| super::IS_AVAILABLE) else {
             return Ok(connector_of(directory.into()));
         };

@@ -51,7 +51,8 @@ pub(crate) struct Paths {
 impl Paths {
     /// Returns `None` unless `home` belongs to a member that responded in the cluster's `report`.
     pub(crate) fn of(home: &NodeDir, file: &CommitteeFile, report: &ClusterStatus) -> Option<Self> {
-        let (link_key, members) = (home.keys().ok()?.link.public_key(), &file.committee.members);
+        let link_key = home.keys().ok()?.link.public_key();
+        let members = &file.committee.members;
         let own = members.iter().position(|member| member.link_key == link_key)?;
         let entry = report.replicas.get(own).filter(|entry| entry.reachable)?;
         let text = files::read(&SavedPaths::file(home), files::CONFIG_BYTES_MAX).unwrap_or_default();

@@ -50,7 +50,8 @@ impl CheckUpgrade {
                  start it with a program that has the old types and lists its tables in `StateMachine::tables`",
             ));
         }
-        let (problems, warnings) = (&upgrade.problems, &upgrade.warnings);
+        let problems = &upgrade.problems;
+        let warnings = &upgrade.warnings;
         if output == Output::Json {
             let report = json!({
                 "compatible": problems.is_empty(),

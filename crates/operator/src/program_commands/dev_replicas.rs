@@ -67,7 +67,8 @@ async fn serve(
         replica.start(hooks, output).await?;
     }
     note("Enter a replica's number to stop or restart it. Ctrl-C stops them all.");
-    let (mut lines, mut has_input) = (input_lines(), true);
+    let mut lines = input_lines();
+    let mut has_input = true;
     while has_input || !with_parent {
         let line = tokio::select! {
             () = stop.recv() => break,
@@ -87,7 +88,8 @@ async fn serve(
 impl Replica {
     async fn start(&mut self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let node = hooks.open_node(self.home.clone())?.saving_eagerly();
-        let (id, http) = (self.id, format!("http://{}", node.config().network.http));
+        let id = self.id;
+        let http = format!("http://{}", node.config().network.http);
         self.running = Some(node.start().await?);
         output.print(&json!({"id": id, "running": true, "http": http}), |_| {
             format!("Replica {id} serves {http}")

@@ -42,7 +42,8 @@ impl State {
         };
         let is_stopped = is_running(home.root()) != Some(true);
         let stopped = is_stopped.then(|| StoppedReplica::open(&home, application)).transpose()?;
-        let (mut position, mut unreadable) = (Vec::new(), 0);
+        let mut position = Vec::new();
+        let mut unreadable = 0;
         loop {
             let rows = if let Some(replica) = &stopped {
                 let rows = replica.read(|state| read_rows(state, &name, table, &mut position))?;

@@ -70,7 +70,8 @@ pub(super) fn run(directory: &Path, home: &Path) -> Result<(), Failure> {
 
 /// Stops the supervisor and its replica, if they are running, and waits until both have exited.
 pub(super) fn stop(directory: &Path) -> Result<(), Failure> {
-    let (request, running) = (open_lock(directory, STOP)?, open_lock(directory, RUNNING)?);
+    let request = open_lock(directory, STOP)?;
+    let running = open_lock(directory, RUNNING)?;
     request.lock().map_err(|error| files::cannot("lock", directory, &error))?;
     if holds_within(2 * STOP_TIMEOUT, || running.try_lock().is_ok()) {
         return Ok(());

@@ -105,7 +105,8 @@ impl Manager for Systemd {
     }
 
     fn start(&self, service: &Service, path: PathBuf) -> Result<Installed, Failure> {
-        let (scope, unit) = (service.scope, unit_name());
+        let scope = service.scope;
+        let unit = unit_name();
         systemctl(scope, &["daemon-reload"])?;
         systemctl(scope, &["enable", &unit])?;
         systemctl(scope, &["restart", &unit])?;

@@ -71,7 +71,8 @@ impl Manager for TaskScheduler {
         // `schtasks` reads Unicode only as little-endian UTF-16 with a byte order mark.
         let text =
             format!("\u{feff}<?xml version=\"1.0\" encoding=\"UTF-16\"?>\n{}", self.definition(service)?);
-        let (import, name) = (path.with_file_name("import.xml"), task_name()?);
+        let import = path.with_file_name("import.xml");
+        let name = task_name()?;
         files::replace_public(&import, &text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>())?;
         let created = run("schtasks", &["/Create", "/F", "/TN", &name, "/XML", &import.to_string_lossy()]);
         created.and(delete(&import))?;

@@ -210,8 +210,8 @@ impl Net {
     }
 
     fn until_served(&self, id: usize, path: &str, part: &str) -> String {
-        let (port, what) =
-            (self.first_port + u16::try_from(id).unwrap(), format!("{path} of {id} has \"{part}\""));
+        let port = self.first_port + u16::try_from(id).unwrap();
+        let what = format!("{path} of {id} has \"{part}\"");
         until(&what, TIMEOUT, || http_get(port, path).ok().filter(|text| text.contains(part)))
     }
 

@@ -15,7 +15,8 @@ async fn an_embedded_replica_is_restored_and_then_gets_a_permanent_address() {
         return;
     }
     let directory = tempfile::tempdir().unwrap();
-    let (directory, home) = (directory.path(), NodeDir::new(directory.path().join("data")));
+    let home = NodeDir::new(directory.path().join("data"));
+    let directory = directory.path();
     let open = || start_single(home.root(), Guestbook.into_application());
     let sign = async |replica: &RunningNode| {
         replica.client().await.unwrap().typed::<Guestbook>().execute("Hello".into()).await.unwrap()

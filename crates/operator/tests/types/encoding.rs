@@ -57,7 +57,8 @@ fn blob() -> BlobId {
 
 /// Returns each sample with its name and the JSON of its fields in a dump.
 fn samples() -> Vec<(&'static str, Sample, Value)> {
-    let (key, results) = (ADA.to_hex(), (Ok(1), Err(Marker)));
+    let key = ADA.to_hex();
+    let results = (Ok(1), Err(Marker));
     let message = Message { reply_to: Some(UserId(ADA)), sent: None, results };
     let names = [("b", 1), ("aa", 2), ("a", 3), ("é", 4)].map(|(name, number)| (name.to_owned(), number));
     let certificate = BlobCertificate::new(Vec::new()).unwrap();
@@ -149,8 +150,8 @@ fn the_generated_module_and_the_vectors_for_javascript_are_current() {
     let vectors = format!("{:#}\n", json!({"valid": valid, "malformed": malformed}));
     std::fs::write(directory.path().join("web/vectors.json"), vectors).unwrap();
     for name in ["sample.mjs", "sample.d.mts", "vectors.json"] {
-        let (current, committed) =
-            (directory.path().join("web").join(name), Path::new("tests/types").join(name));
+        let current = directory.path().join("web").join(name);
+        let committed = Path::new("tests/types").join(name);
         if std::env::var_os("UPDATE_VECTORS").is_some() {
             std::fs::copy(&current, &committed).unwrap();
         }
@@ -195,7 +196,8 @@ impl StateMachine for Store {
 
 #[test]
 fn a_dump_decodes_every_kind_of_type_and_shows_other_bytes_in_hexadecimal() {
-    let (mut sandbox, schema) = (TypedSandbox::new(Store), Store.into_application().schema().unwrap());
+    let mut sandbox = TypedSandbox::new(Store);
+    let schema = Store.into_application().schema().unwrap();
     let mut dump = |bytes: Vec<u8>| {
         sandbox.execute(ADA, bytes).unwrap();
         sandbox.untyped().read(|state| read_rows(state, "samples", &schema.tables[0].1, &mut Vec::new()))

@@ -55,7 +55,8 @@ async fn the_rules_switch_once_the_last_replica_is_upgraded() {
     let mut cluster = Cluster::of(4).start(install).await.unwrap();
     check_approvals(&cluster);
     let client = cluster.client().await.unwrap();
-    let (old, new) = (client.typed::<Notes<OldNote, 1>>(), client.typed::<Notes<Note, 2>>());
+    let old = client.typed::<Notes<OldNote, 1>>();
+    let new = client.typed::<Notes<Note, 2>>();
     for id in 0..4 {
         assert_eq!(old.execute(write(id)).await.unwrap(), 1);
         if id == 3 {
@@ -90,8 +91,8 @@ async fn until_reported(cluster: &Cluster, active: u16, approved_by: &[u16]) {
 
 /// Tries the replicas' real approvals in sandboxes, where the time can be set.
 fn check_approvals(cluster: &Cluster) {
-    let (committee, format) =
-        (&cluster.committee().committee, THIRD.into_application().rules_switch().unwrap());
+    let committee = &cluster.committee().committee;
+    let format = THIRD.into_application().rules_switch().unwrap();
     let switch = |version, approved, ids: &[u16]| {
         let approve =
             |id: &u16| cluster.handle(ReplicaId(*id))?.approve(format.statement(approved, committee));
@@ -99,7 +100,9 @@ fn check_approvals(cluster: &Cluster) {
     };
     let mut old = Sandbox::new(FIRST.into_application()).with_members(Members::of(committee));
     let mut new = Sandbox::new(THIRD.into_application()).with_members(Members::of(committee));
-    let (all, quorum, mut damaged) = ([0, 1, 2, 3], switch(2, 2, &[0, 1, 2]), switch(2, 2, &[0, 1, 2, 3]));
+    let all = [0, 1, 2, 3];
+    let quorum = switch(2, 2, &[0, 1, 2]);
+    let mut damaged = switch(2, 2, &[0, 1, 2, 3]);
     *damaged.last_mut().unwrap() ^= 1;
     let malformed = old.apply(ADA, &[]);
     let insufficient =

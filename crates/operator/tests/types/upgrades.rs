@@ -86,7 +86,8 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
         return;
     }
     let directory = tempfile::tempdir().unwrap();
-    let (directory, home) = (directory.path(), directory.path().join("ada"));
+    let home = directory.path().join("ada");
+    let directory = directory.path();
     let run = |arguments: &str, code| run(directory, &format!("{arguments} --home ada"), code);
     let dump = |table: &str| -> Vec<Value> {
         let (lines, _) = run(&format!("migrated state dump {table}"), 0);

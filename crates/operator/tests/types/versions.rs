@@ -151,7 +151,8 @@ fn rows<M: StateMachine>(sandbox: &mut TypedSandbox<M>) -> Vec<(Vec<u8>, Vec<u8>
 
 #[test]
 fn a_table_writes_the_old_bytes_until_the_switch_and_then_reads_every_format() {
-    let (mut old, mut new) = (TypedSandbox::new(FIRST), TypedSandbox::with_rules(THIRD, 1));
+    let mut old = TypedSandbox::new(FIRST);
+    let mut new = TypedSandbox::with_rules(THIRD, 1);
     for command in [write(1), write(3), write(4), (4, None)] {
         assert_eq!(old.execute(ADA, command.clone()), new.execute(ADA, command));
     }
@@ -178,7 +179,8 @@ fn a_table_writes_the_old_bytes_until_the_switch_and_then_reads_every_format() {
 
 #[test]
 fn a_query_needs_the_right_version_but_a_barrier_keeps_its_result() {
-    let (mut old, mut new) = (TypedSandbox::new(FIRST), TypedSandbox::with_rules(SECOND, 1));
+    let mut old = TypedSandbox::new(FIRST);
+    let mut new = TypedSandbox::with_rules(SECOND, 1);
     let labelled = |version| [&b"\xff\xff\xff\xff\xffoutvote-query/1"[..], &[version, 0, 7]].concat();
     assert_eq!(new.untyped().query(&labelled(2)), old.untyped().query(&[7]));
     for query in [vec![7], labelled(3)] {
@@ -206,7 +208,8 @@ fn a_program_that_had_its_own_versions_cannot_reuse_their_numbers() {
 // E17
 #[test]
 fn programs_with_different_responses_give_an_ordered_query_the_same_result_after_a_switch() {
-    let (mut old, mut new) = (TypedSandbox::new(SECOND), TypedSandbox::with_rules(THIRD, 2));
+    let mut old = TypedSandbox::new(SECOND);
+    let mut new = TypedSandbox::with_rules(THIRD, 2);
     assert_eq!(old.execute(ADA, write(7)), new.execute(ADA, write(7)));
     let query = Operation { author: None, query: true, payload: Blob::new(vec![7]).unwrap() };
     let result = old.untyped().apply_signed(ADA, Nonce(1), &query);

@@ -8,7 +8,8 @@ use std::net::TcpStream;
 
 /// Returns the whole response to a request, whose header lines are separated by `|`.
 fn send(port: u16, request: &str, headers: &str, body: &str) -> String {
-    let (mut stream, mut response) = (TcpStream::connect(("127.0.0.1", port)).unwrap(), String::new());
+    let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
+    let mut response = String::new();
     let request = format!("{request} HTTP/1.0\r\n{}\r\n\r\n{body}", headers.replace('|', "\r\n"));
     stream.set_read_timeout(Some(crate::TIMEOUT)).unwrap();
     stream.write_all(request.as_bytes()).unwrap();

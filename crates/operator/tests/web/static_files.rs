@@ -36,8 +36,10 @@ fn a_page_gets_its_policy_deep_links_compression_and_validators() {
     if let Ok(policy) = std::env::var(POLICY) {
         return act_as_replica(policy);
     }
-    let (directory, port) = (tempfile::tempdir().unwrap(), free_ports());
-    let (directory, web) = (directory.path(), directory.path().join("web"));
+    let directory = tempfile::tempdir().unwrap();
+    let port = free_ports();
+    let web = directory.path().join("web");
+    let directory = directory.path();
     crate::run(directory, &format!("testnet -o net -n 1 --mode federated --starting-port {port}"), 0);
     fs::create_dir_all(web.join("help")).unwrap();
     for name in ["index.html", "help/index.html", "a.js", "a.js.gz", "a.js.br", ".env", "../outside"] {
@@ -56,7 +58,8 @@ fn a_page_gets_its_policy_deep_links_compression_and_validators() {
     let get = |path: &str, header: &str| {
         send(port, &format!("GET {path}"), &format!("Host: 127.0.0.1|{header}"), "")
     };
-    let (navigation, any) = ("Accept: text/html,*/*;q=0.8", "Accept: */*");
+    let navigation = "Accept: text/html,*/*;q=0.8";
+    let any = "Accept: */*";
     let policy = format!("policy: img-src *; connect-src http://127.0.0.1:{port}\r\n");
     for (path, header, expected) in [
         ("/", any, policy.as_str()),

@@ -100,7 +100,8 @@ async fn forward_both(client: TcpStream, replica: String, delay: Duration) -> io
     let replica = TcpStream::connect(replica).await?;
     client.set_nodelay(true)?;
     replica.set_nodelay(true)?;
-    let ((from_client, to_client), (from_replica, to_replica)) = (client.into_split(), replica.into_split());
+    let (from_client, to_client) = client.into_split();
+    let (from_replica, to_replica) = replica.into_split();
     tokio::try_join!(forward(from_client, to_replica, delay), forward(from_replica, to_client, delay))?;
     Ok(())
 }

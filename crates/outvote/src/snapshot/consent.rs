@@ -92,13 +92,15 @@ impl Consent {
                 "replica {replica} has lost its voting state and can no longer sign; ask the other members to sign"
             ))
         })?;
-        let (cluster, block) = (record.committee.cluster_id(), record.origin.sequence);
+        let cluster = record.committee.cluster_id();
+        let block = record.origin.sequence;
         Ok(Self { cluster, replica, block, successor_key: record.successor_key, vote, approval })
     }
 
     /// Returns the reason why this consent is invalid for `record`, or `None` if it is valid.
     fn problem(&self, record: &HandoverRecord, keyring: &Keyring) -> Option<String> {
-        let (id, last) = (self.replica, record.origin.sequence);
+        let id = self.replica;
+        let last = record.origin.sequence;
         let vote = keyring.check(&vote_of(record, id), &self.vote);
         let approval = keyring.check(&record.approval_of(id), &self.approval);
         let verifier = Verifier::default();
@@ -129,15 +131,18 @@ pub(super) fn signed_head(
 ) -> Result<(SnapshotHead, Vec<String>), SnapshotError> {
     let mut head = unsigned_head(signer, successor_key)?;
     let record = &mut head.record;
-    let (own, keyring) = (Consent::of(&signer.0, record)?, Keyring::new(record.committee.clone()));
-    let (mut counted, mut problems) = (BTreeMap::from([(own.replica, &own)]), Vec::new());
+    let own = Consent::of(&signer.0, record)?;
+    let keyring = Keyring::new(record.committee.clone());
+    let mut counted = BTreeMap::from([(own.replica, &own)]);
+    let mut problems = Vec::new();
     for consent in consents {
         match consent.problem(record, &keyring) {
             Some(problem) => problems.push(problem),
             None => drop(counted.insert(consent.replica, consent)),
         }
     }
-    let (signed, needed) = (counted.len(), keyring.quorum().quorum());
+    let signed = counted.len();
+    let needed = keyring.quorum().quorum();
     if signed < needed {
         let advice = match problems.is_empty() {
             true => "Ask more members to sign the snapshot".into(),
@@ -156,7 +161,9 @@ pub(super) fn signed_head(
 /// contains requests. A quorum is locked on every committed block, so consents from a quorum prove
 /// that no request was committed after their block.
 pub(super) fn idle_signer(mut replica: StoppedReplica) -> Result<Signer, SnapshotError> {
-    let (id, last, lock) = (replica.id(), replica.executed(), replica.certified());
+    let id = replica.id();
+    let last = replica.executed();
+    let lock = replica.certified();
     if last.0 == Sequence(0) {
         return Err(no_blocks_error(&[replica]));
     }

@@ -42,9 +42,11 @@ impl Members {
             return Err(no_blocks_error(&all));
         }
         let may_have_later_block = later_block_possible(&all, last, quorum);
-        let (mut current, mut problems): (Vec<Signer>, Vec<String>) = (Vec::new(), Vec::new());
+        let mut current: Vec<Signer> = Vec::new();
+        let mut problems: Vec<String> = Vec::new();
         for mut replica in all {
-            let (id, lag) = (replica.id(), last.0.since(replica.executed().0));
+            let id = replica.id();
+            let lag = last.0.since(replica.executed().0);
             let state = if replica.executed() == last { replica.state()? } else { None };
             match state {
                 Some(state) => current.push((replica, state)),
@@ -118,8 +120,11 @@ pub(super) fn unsigned_head(
     (source, state): &Signer,
     successor_key: PublicKey,
 ) -> Result<SnapshotHead, SnapshotError> {
-    let (header, earlier) = (state.header().clone(), source.handovers_to_pass_on());
-    let (sequence, id, state_root) = (header.body.sequence, header.body.id(), state.state_root());
+    let header = state.header().clone();
+    let earlier = source.handovers_to_pass_on();
+    let sequence = header.body.sequence;
+    let id = header.body.id();
+    let state_root = state.state_root();
     let record = HandoverRecord {
         committee: source.committee().clone(),
         checkpoint: CheckpointCertificate { sequence, id, state_root, votes: BoundedVec::default() },

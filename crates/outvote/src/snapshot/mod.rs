@@ -129,7 +129,8 @@ impl Snapshot {
     /// See [`Snapshot::verify`].
     #[doc(hidden)]
     pub fn verify_with_progress(&self, mut progress: impl FnMut(u64)) -> Result<(), SnapshotError> {
-        let (reader, mut verified) = (read_all(&self.path, &self.path)?, 0);
+        let reader = read_all(&self.path, &self.path)?;
+        let mut verified = 0;
         let sources = Sources::new([self.blob_directory()]);
         let missing = find_missing(reader.blobs(), |blob| {
             sources.verify(blob, |bytes| {
@@ -251,7 +252,8 @@ impl Snapshot {
         skips_missing_blobs: bool,
         progress: impl FnMut(u64),
     ) -> Result<usize, SnapshotError> {
-        let (committee, handovers) = (home.load_committee()?.committee, home.handovers()?);
+        let committee = home.load_committee()?.committee;
+        let handovers = home.handovers()?;
         let shown = home.root().display();
         if !self.is_origin_of(&handovers) {
             return Err(SnapshotError::Refused(format!(
@@ -303,8 +305,10 @@ impl Snapshot {
             taken @ SeedError::Taken { .. } => SnapshotError::Refused(taken.to_string()),
         };
         // The blobs come first, because a restore can be repeated only until the state is in place.
-        let (sources, blobs) = (Sources::new([self.blob_directory()]), snapshot.blobs());
-        let (mut copied, mut skipped) = (0, 0);
+        let sources = Sources::new([self.blob_directory()]);
+        let blobs = snapshot.blobs();
+        let mut copied = 0;
+        let mut skipped = 0;
         let mut on_chunk = |bytes| {
             copied += bytes;
             progress(copied);

@@ -148,7 +148,8 @@ async fn an_applications_rejection_reaches_its_caller_whatever_its_code(client: 
 
 async fn bad_commands_do_not_affect_their_neighbours(client: &Client) {
     let before = next_count(client).await;
-    let (mut good, mut bad) = (Vec::new(), Vec::new());
+    let mut good = Vec::new();
+    let mut bad = Vec::new();
     for command in [b"reject".to_vec(), b"panic".to_vec(), vec![0; 68 * 1024 + 1]] {
         good.extend(issue(client, &format!("before {}", command.len()), 3));
         bad.push(client.execute(command));
@@ -282,7 +283,8 @@ async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
     assert_eq!(client.submit_bytes("submitted").await.unwrap().outcome, Outcome::Pending);
 
     // The window is full, so these commands wait, and cancelling them removes them.
-    let (cancelled, mut kept) = (issue(&client, "cancelled", 1000), issue(&client, "kept", 300));
+    let cancelled = issue(&client, "cancelled", 1000);
+    let mut kept = issue(&client, "kept", 300);
     drop(issue(&client, "cancelled", 10));
     kept.extend(issue(&client, "last", 10));
     client.connections().await.unwrap();
@@ -333,7 +335,8 @@ async fn commands_that_trickle_in_form_growing_batches(cluster: &mut Cluster) {
 async fn a_lying_leader_changes_neither_the_order_nor_the_results() {
     let cluster = Cluster::start(4, || Echo).await.unwrap();
     let client = cluster.client().await.unwrap();
-    let (mut before, liar) = (next_count(&client).await, leader(&cluster));
+    let mut before = next_count(&client).await;
+    let liar = leader(&cluster);
     // The last two lies get the leader replaced while commands are in flight.
     for lie in ["corrupt-answers", "replay", "equivocate", "mute"] {
         cluster.behave(liar, lie).unwrap();

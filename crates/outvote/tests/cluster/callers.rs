@@ -138,7 +138,8 @@ async fn a_stranger_learns_nothing(delay: Duration) {
         eve.query_latest(Query::With(a)),
         ada.receipt(&sent)
     );
-    let (proven, committee) = (proven.unwrap(), &file.committee);
+    let proven = proven.unwrap();
+    let committee = &file.committee;
     assert_eq!((proven.response, nothing.unwrap()), (vec![SECRET.to_owned()], vec![]));
     assert!(receipt.unwrap().verify(committee).unwrap().payload.ends_with(SECRET.as_bytes()));
     let verify = |caller| {
@@ -225,10 +226,13 @@ async fn relay_a_request(cluster: &Cluster, user: &KeyPair, to: PublicKey) {
 #[ignore = "slow"]
 async fn a_gateway_relays_requests_and_queries_that_nobody_else_can_use() {
     let cluster = Cluster::start(4, || Messenger.into_application()).await.unwrap();
-    let (user, thief, friend) = (key(), key(), key().public_key());
+    let user = key();
+    let thief = key();
+    let friend = key().public_key();
     relay_a_request(&cluster, &user, friend).await;
 
-    let (gateway, relay) = (cluster.client().await.unwrap(), Relay::new().unwrap());
+    let gateway = cluster.client().await.unwrap();
+    let relay = Relay::new().unwrap();
     let soon = u64::try_from(UNIX_EPOCH.elapsed().unwrap().as_micros()).unwrap() + 500_000_000;
     let sign = |purpose, presenter, expires| {
         let query = Query::With(friend).to_bytes().unwrap();
@@ -273,7 +277,8 @@ async fn a_gateway_relays_requests_and_queries_that_nobody_else_can_use() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_a_files_owner_transfers_it_and_every_private_request_is_salted() {
     let cluster = Cluster::start(4, || Messenger.into_application()).await.unwrap();
-    let (ada, eve) = (connect(cluster.committee(), &key()).await, connect(cluster.committee(), &key()).await);
+    let ada = connect(cluster.committee(), &key()).await;
+    let eve = connect(cluster.committee(), &key()).await;
     let manifest = Manifest::of(SECRET.as_bytes()).unwrap();
     let id = ada.execute(Command::Reserve(manifest.digest(), manifest.size())).await.unwrap().1.unwrap();
     ada.upload_blob(id, manifest, std::io::Cursor::new(SECRET), || Query::Time).await.unwrap();
@@ -283,8 +288,8 @@ async fn only_a_files_owner_transfers_it_and_every_private_request_is_salted() {
     }
 
     // A public application's client stops salting after one window of nonces.
-    let (window, command) =
-        (outvote_types::limits::NONCE_WINDOW, Command::Send(PublicKey([9; 32]), "yes".into()));
+    let window = outvote_types::limits::NONCE_WINDOW;
+    let command = Command::Send(PublicKey([9; 32]), "yes".into());
     let key = key();
     let ben = connect(cluster.committee(), &key).await;
     let operations = request(&cluster, &key, 1, &command).body.operations.to_vec();
@@ -301,8 +306,8 @@ async fn only_a_files_owner_transfers_it_and_every_private_request_is_salted() {
 
 #[test]
 fn the_sandbox_queries_as_a_caller_at_the_agreed_time() {
-    let (mut sandbox, [ada, ben, eve]) =
-        (TypedSandbox::new(Messenger), [1, 2, 3].map(|byte| PublicKey([byte; 32])));
+    let mut sandbox = TypedSandbox::new(Messenger);
+    let [ada, ben, eve] = [1, 2, 3].map(|byte| PublicKey([byte; 32]));
     sandbox.context_mut().time = WallTime(70);
     sandbox.execute(ada, Command::Send(ben, SECRET.into())).unwrap();
     assert_eq!(sandbox.query_as(ben, Query::With(ada)), Ok(vec![SECRET.into()]));

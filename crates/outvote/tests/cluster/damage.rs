@@ -125,7 +125,8 @@ fn corrupt_table(store: &mut StateStore, table: &str, harm: Corruption) -> Vec<u
 /// in its database. Release the database before its directory, because a restarted replica waits
 /// for the directory's lock and not for the database's.
 async fn filled_and_stopped(cluster: &mut Cluster, client: &Client) -> (StateStore, DataDir) {
-    let (before, long) = (own(cluster, LAST).stable_checkpoint, vec![b'u'; 40_000]);
+    let before = own(cluster, LAST).stable_checkpoint;
+    let long = vec![b'u'; 40_000];
     for _ in 0..20 {
         submit(client, &long).await;
     }
@@ -264,7 +265,9 @@ async fn a_repair_that_a_restart_interrupts_is_reported_until_it_is_done() {
     let mut cluster = Cluster::of(4).checkpoint_interval(16).start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     let (mut store, folder) = filled_and_stopped(&mut cluster, &client).await;
-    let (id, state_root, votes) = (Digest::ZERO, Digest::ZERO, BoundedVec::default());
+    let id = Digest::ZERO;
+    let state_root = Digest::ZERO;
+    let votes = BoundedVec::default();
     let begun = encode(&CheckpointCertificate { sequence: Sequence(1), id, state_root, votes });
     let mark = Change { table: "state", key: b"\x00minstalling", value: Some(&begun) };
     store.commit([mark]).expect("written");

@@ -149,7 +149,8 @@ async fn a_copy_of_a_running_replicas_data_never_resumes_voting() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     let backup = cluster.home(LAST).unwrap().join("backup");
-    let (from, to) = (data(&cluster), backup.clone());
+    let from = data(&cluster);
+    let to = backup.clone();
     let copying = tokio::task::spawn_blocking(move || copy(&from, &to));
     let mut count = 0;
     while !copying.is_finished() || count < 10 {
@@ -212,7 +213,8 @@ async fn a_damaged_state_database_is_moved_aside_and_rebuilt_from_the_other_repl
     let client = cluster.client().await.expect("connected");
     assert_counts(&client, 1..=20).await;
     until_caught_up(&cluster, LAST, ReplicaId(0)).await;
-    let (file, aside) = (data(&cluster).join("state.redb"), data(&cluster).join("state.redb.damaged"));
+    let file = data(&cluster).join("state.redb");
+    let aside = data(&cluster).join("state.redb.damaged");
     cluster.stop_replica(LAST).await.expect("stopped");
     let damaged = corrupt(&file);
     cluster.start_replica(LAST).await.expect("it starts");
@@ -264,7 +266,8 @@ async fn the_data_of_another_cluster_is_rejected_and_works_again_with_the_right_
     let installed = NodeDir::new(cluster.home(LAST).unwrap()).committee();
     std::fs::write(&installed, other.to_toml()).expect("installed");
     let text = cluster.start_replica(LAST).await.expect_err("of another cluster").to_string();
-    let (found, expected) = (ours_id(&cluster), other.committee.cluster_id().to_hex());
+    let found = ours_id(&cluster);
+    let expected = other.committee.cluster_id().to_hex();
     assert!(
         text.contains(&format!("holds the data of cluster {found}")) && text.contains(&expected),
         "{text}"

@@ -140,7 +140,8 @@ async fn a_port_that_is_taken_is_reported_with_its_setting() {
     for (listen, http, key) in [(any, taken, "network.http"), (taken, any, "network.listen")] {
         let opened = start_single_with(folder.path(), |home| {
             let mut config = Settings::default();
-            (config.network.listen, config.network.http) = (listen, http);
+            config.network.listen = listen;
+            config.network.http = http;
             Ok(Node::with_settings(home, config, Box::new(Counter::default())))
         });
         let refused = opened.await.unwrap_err().to_string();

@@ -59,7 +59,8 @@ async fn ten_times_the_history_takes_no_more_space_once_it_is_forgotten() {
     let builder = Cluster::of(3).mode(Mode::Federated).checkpoint_interval(16);
     let mut cluster = builder.start(|| Overwriting.into_application()).await.unwrap();
     let client = cluster.client().await.unwrap().typed::<Overwriting>();
-    let (id, mut sizes) = (ReplicaId(2), Vec::new());
+    let id = ReplicaId(2);
+    let mut sizes = Vec::new();
     for rounds in [0..1, 1..10] {
         for (round, row) in rounds.flat_map(|round| (0..LIVE_ROWS).map(move |row| (round, row))) {
             let text = format!("{round}").repeat(60_000);

@@ -19,7 +19,8 @@ impl SmallDisk {
     /// Moves the data of the stopped replica in this directory to a new file system. Returns `None`
     /// if this user may not mount.
     fn with_alarm(home: &Path, options: &str) -> Option<Self> {
-        let (data, aside) = (home.join("data"), home.join("aside"));
+        let data = home.join("data");
+        let aside = home.join("aside");
         copy(&data, &aside);
         let tiny = Self::empty(&data, options)?;
         copy(&aside, &tiny.0);

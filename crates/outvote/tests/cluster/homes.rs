@@ -92,7 +92,8 @@ async fn a_directory_in_which_a_replica_has_run_is_never_initialised_again() {
     let home = home(&folder);
     std::fs::write(home.root().join(".outvote-unfinished"), "").unwrap();
     serve(&home, None).await.unwrap();
-    let (own, any) = (home.keys().unwrap().consensus.public_key(), "127.0.0.1:0".parse().unwrap());
+    let own = home.keys().unwrap().consensus.public_key();
+    let any = "127.0.0.1:0".parse().unwrap();
     let again = NodeDir::init(home.root(), any, any);
     assert!(matches!(again, Err(NodeError::HomeExists { .. })), "{again:?}");
     assert_eq!(home.keys().unwrap().consensus.public_key(), own);

@@ -222,7 +222,9 @@ async fn drip(address: SocketAddr, beginning: &str, drops: &str) -> Closed {
     let begun = Instant::now();
     let (mut reader, mut writer) = TcpStream::connect(address).await.expect("connected").into_split();
     writer.write_all(beginning.as_bytes()).await.expect("taken");
-    let (mut received, mut drops, mut halves) = (Vec::new(), drops.bytes(), 0);
+    let mut received = Vec::new();
+    let mut drops = drops.bytes();
+    let mut halves = 0;
     let mut piece = [0; 1024];
     loop {
         let read = tokio::time::timeout(Duration::from_millis(500), reader.read(&mut piece)).await;
@@ -258,7 +260,8 @@ async fn ask_again(stream: &mut TcpStream) {
 async fn a_slow_or_silent_client_is_disconnected_within_seconds() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let http = cluster.http(FIRST).unwrap();
-    let (slow_head, long) = ("GET /status HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Slow: ", "a".repeat(100));
+    let slow_head = "GET /status HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Slow: ";
+    let long = "a".repeat(100);
     let slow_body = "POST /livez HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1000\r\n\r\n";
     // A connection that has completed a request stays open longer, because a proxy may reuse it at
     // any time.
@@ -400,7 +403,8 @@ async fn a_replica_is_ready_whatever_a_liar_claims_to_have() {
     let http = cluster.http(honest).unwrap();
     until_ready(http).await;
     cluster.behave(liar, "jump").expect("a demo cluster");
-    let (mut claims, begun) = (0, Instant::now());
+    let mut claims = 0;
+    let begun = Instant::now();
     while claims < 10 {
         assert!(begun.elapsed() < Duration::from_secs(30), "it claimed something {claims} times");
         // The replica lies with each vote, and sometimes also sends the truth.

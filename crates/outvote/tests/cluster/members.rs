@@ -18,7 +18,8 @@ async fn every_replica_reports_which_members_may_vote() {
     until("all know that all may", || (0..4).all(|id| may_vote(ReplicaId(id)) == [Some(true); 4])).await;
     let liar = leader(&cluster);
     cluster.behave(liar, "equivocate").expect("a demo cluster");
-    let (begun, mut expected) = (Instant::now(), 0);
+    let begun = Instant::now();
+    let mut expected = 0;
     // If the liar stalls for a while, it lies only afterwards.
     while expected < 10
         || (0..4).all(|id| cluster.report(ReplicaId(id)).expect("running").evidence.is_empty())

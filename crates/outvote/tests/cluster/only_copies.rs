@@ -139,7 +139,8 @@ async fn a_single_replica_reports_lost_data_and_does_not_start_over() {
     let builder = Cluster::of(1).mode(Mode::Federated).checkpoint_interval(4);
     let mut cluster = builder.start(Counter::default).await.expect("started");
     let home = cluster.home(ALONE).unwrap();
-    let (data, aside) = (home.join("data"), tempfile::tempdir().unwrap());
+    let data = home.join("data");
+    let aside = tempfile::tempdir().unwrap();
     let [early, whole] = ["early", "whole"].map(|name| aside.path().join(name));
     let client = cluster.client().await.expect("connected");
     // The state is written at checkpoints.

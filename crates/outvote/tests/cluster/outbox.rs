@@ -58,7 +58,8 @@ async fn assert_journal(client: &Client, expected: &str) {
 async fn the_next_run_executes_stored_and_in_flight_requests_once_and_in_order() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(4, || Journal).await.unwrap();
-    let (first, client) = (outbox(folder.path()), links(&cluster).await);
+    let first = outbox(folder.path());
+    let client = links(&cluster).await;
     first.connect(&client).await.unwrap();
     for id in [2, 3] {
         cluster.stop_replica(ReplicaId(id)).await.unwrap();
@@ -69,7 +70,8 @@ async fn the_next_run_executes_stored_and_in_flight_requests_once_and_in_order()
     );
     drop((first, client));
     // Store more requests than the session's window holds, without a network.
-    let (second, digits) = (outbox(folder.path()), "0123456789".repeat(7));
+    let second = outbox(folder.path());
+    let digits = "0123456789".repeat(7);
     digits.bytes().for_each(|digit| drop(second.store([digit]).unwrap()));
     for id in [2, 3] {
         cluster.start_replica(ReplicaId(id)).await.unwrap();
@@ -94,7 +96,9 @@ async fn the_next_run_executes_stored_and_in_flight_requests_once_and_in_order()
 async fn a_request_whose_outcome_was_never_stored_is_not_executed_again() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = Cluster::start(4, || Journal).await.unwrap();
-    let (first, client, path) = (outbox(folder.path()), links(&cluster).await, folder.path().join("outbox"));
+    let first = outbox(folder.path());
+    let client = links(&cluster).await;
+    let path = folder.path().join("outbox");
     first.connect(&client).await.unwrap();
     let kept = first.store("a").unwrap();
     let before_the_outcome = fs::read(&path).unwrap();
@@ -123,7 +127,8 @@ async fn two_outboxes_with_one_key_lose_no_request_and_an_older_file_repeats_non
     assert_journal(&clients[0], "aa").await;
 
     // An earlier release stored and sent this request, without a salt, and then crashed.
-    let (restarted, client) = (outbox(folders[0].path()), links(&cluster).await);
+    let restarted = outbox(folders[0].path());
+    let client = links(&cluster).await;
     restarted.connect(&client).await.unwrap();
     let key = KeyPair::from_seed([7; 32]);
     let operation = Operation { author: None, query: false, payload: Blob::new(vec![b'b']).unwrap() };
@@ -148,7 +153,8 @@ async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
     let cluster = Cluster::start(4, || Journal).await.unwrap();
     let tunables = outvote::client::ClientConfig { deadline_ms: 500, ..Default::default() };
     let client = Client::builder(cluster.committee().clone()).tunables(tunables).connect_timeout(PATIENCE);
-    let (outbox, client) = (outbox(folder.path()), client.connect().await.unwrap());
+    let outbox = outbox(folder.path());
+    let client = client.connect().await.unwrap();
     outbox.connect(&client).await.unwrap();
     let [a, b, c] = ["a", "b", "c"].map(|text| outbox.store(text).unwrap());
     let giving_up = async {
@@ -175,12 +181,15 @@ async fn an_expired_request_is_not_sent_after_reconnecting_and_an_executed_one_k
     let mut cluster = Cluster::start(4, || Journal).await.unwrap();
     let life = Duration::from_millis(1_500);
     let expiring = |life| outbox(folder.path()).expiring(life, |_| Some(b"-".into()));
-    let (first, client, path) = (expiring(life), links(&cluster).await, folder.path().join("outbox"));
+    let first = expiring(life);
+    let client = links(&cluster).await;
+    let path = folder.path().join("outbox");
     first.connect(&client).await.unwrap();
     for id in 0..4 {
         cluster.stop_replica(ReplicaId(id)).await.unwrap();
     }
-    let (kept, since) = (first.store("a").unwrap(), SystemTime::now());
+    let kept = first.store("a").unwrap();
+    let since = SystemTime::now();
     let tunnel = async {
         until("it has expired", || since.elapsed().is_ok_and(|age| age > life)).await;
         for id in 0..4 {
@@ -193,7 +202,8 @@ async fn an_expired_request_is_not_sent_after_reconnecting_and_an_executed_one_k
     // The request was executed, but its result never reached the client.
     let late = expiring(Duration::ZERO);
     late.connect(&client).await.unwrap();
-    let (kept, before_the_outcome) = (late.store("b").unwrap(), fs::read(&path).unwrap());
+    let kept = late.store("b").unwrap();
+    let before_the_outcome = fs::read(&path).unwrap();
     let other = links(&cluster).await;
     outbox(folder.path()).flush(&other).await.unwrap();
     fs::write(&path, before_the_outcome).unwrap();

@@ -49,8 +49,8 @@ fn operation(payload: &[u8]) -> Vec<Operation> {
 #[ignore = "slow"]
 async fn a_request_that_panics_the_application_is_rejected_and_others_continue() {
     let mut cluster = Cluster::start(4, Fragile::default).await.expect("started");
-    let (poisoner, client) =
-        (cluster.client().await.expect("connected"), cluster.client().await.expect("connected"));
+    let poisoner = cluster.client().await.expect("connected");
+    let client = cluster.client().await.expect("connected");
     assert_eq!(count_up(&client).await, 1);
     // Send them all at once, together with other clients' requests.
     let poison: Vec<_> = (0..20).map(|_| poisoner.start(operation(b"panic"))).collect();

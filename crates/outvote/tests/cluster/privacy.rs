@@ -124,7 +124,8 @@ fn store_block(home: &NodeDir, request: Request) -> Sequence {
 async fn pry(cluster: &Cluster, key: &KeyPair, (sequence, last): (Sequence, Sequence)) {
     let executed = cluster.handle(FIRST).unwrap().last_executed();
     until("the replica has the blocks", || *executed.borrow() >= last).await;
-    let (session, (mut reader, mut writer)) = (key.public_key(), connect_to(cluster, FIRST).await);
+    let session = key.public_key();
+    let (mut reader, mut writer) = connect_to(cluster, FIRST).await;
     for (nonce, position) in [(Nonce(1), 0), (Nonce(2), 1)] {
         assert!(say(&mut writer, &ToReplica::Ask { session, nonce }).await);
         listen(&mut reader, |message| matches!(message, ToClient::Results { .. })).await;

@@ -15,7 +15,8 @@ async fn stranger(cluster: &Cluster) -> Client {
 async fn an_anonymous_client_reads_the_latest_state_without_a_block_while_a_replica_is_offline() {
     for (mode, replicas) in [(Mode::Byzantine, 4), (Mode::Federated, 3)] {
         let mut cluster = Cluster::of(replicas).mode(mode).start(Counter::default).await.expect("started");
-        let (writer, reader) = (cluster.client().await.expect("connected"), stranger(&cluster).await);
+        let writer = cluster.client().await.expect("connected");
+        let reader = stranger(&cluster).await;
         for round in 0..20 {
             if round == 10 {
                 cluster.stop_replica(ReplicaId(0)).await.expect("stopped");
@@ -38,7 +39,8 @@ async fn responses_have_transferable_proofs_under_load_and_with_a_liar() {
         let writer = cluster.client().await.expect("connected");
         load.spawn(async move { while writer.submit_bytes("up").await.is_ok() {} });
     }
-    let (reader, mut counts) = (stranger(&cluster).await, vec![0]);
+    let reader = stranger(&cluster).await;
+    let mut counts = vec![0];
     while counts.len() < 30 {
         let json = reader.query_stale("count").await.expect("answered").signed().expect("a proof").to_json();
         let signed = SignedResponse::from_json(&json).expect("its own form");
@@ -57,9 +59,11 @@ async fn responses_have_transferable_proofs_under_load_and_with_a_liar() {
 async fn concurrent_reads_see_the_latest_state_despite_a_liar() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     cluster.behave(ReplicaId(3), "corrupt-answers").expect("a demo cluster");
-    let (writer, reader) = (cluster.client().await.expect("connected"), stranger(&cluster).await);
+    let writer = cluster.client().await.expect("connected");
+    let reader = stranger(&cluster).await;
     for _ in 0..4 {
-        let (written, mut reads) = (count_up(&writer).await, tokio::task::JoinSet::new());
+        let written = count_up(&writer).await;
+        let mut reads = tokio::task::JoinSet::new();
         for number in 0..150 {
             let reader = reader.clone();
             reads.spawn(async move {

@@ -84,7 +84,8 @@ async fn a_blocked_query_stops_neither_writes_nor_other_queries_nor_a_restart() 
         let handle = cluster.handle(ONLY).unwrap().clone();
         tokio::spawn(async move { handle.query(is_gated.to_bytes().unwrap()).await })
     };
-    let (slow, gate) = (ask(true), blocked(&mut gates).await);
+    let slow = ask(true);
+    let gate = blocked(&mut gates).await;
     let (before_writes, _) = ask(false).await.unwrap().unwrap();
     for value in 2..40 {
         client.execute(value).await.unwrap();
@@ -95,7 +96,8 @@ async fn a_blocked_query_stops_neither_writes_nor_other_queries_nor_a_restart() 
     assert_eq!(answer, response(1));
     assert!(sequence <= before_writes, "the response names block {sequence}");
 
-    let (slow, gate) = (ask(true), blocked(&mut gates).await);
+    let slow = ask(true);
+    let gate = blocked(&mut gates).await;
     cluster.stop_replica(ONLY).await.unwrap();
     cluster.start_replica(ONLY).await.unwrap();
     drop(gate);
@@ -108,7 +110,8 @@ async fn a_blocked_query_stops_neither_writes_nor_other_queries_nor_a_restart() 
 async fn a_watch_misses_no_write_that_happens_while_its_query_runs() {
     let (cluster, client, mut gates) = start().await;
     let (mut reader, mut writer) = connect_to(&cluster, ONLY).await;
-    let (known, query) = (response(1).digest(), Blob::new(true.to_bytes().unwrap()).unwrap());
+    let known = response(1).digest();
+    let query = Blob::new(true.to_bytes().unwrap()).unwrap();
     assert!(
         say(&mut writer, &ToReplica::WatchQuery { id: 0, min_sequence: Sequence(0), known, query }).await
     );

@@ -104,7 +104,8 @@ async fn a_request_from_before_a_restart_is_answered_and_is_neither_relayed_nor_
     // A leader that had received the first request would have ordered it again. The number of
     // blocks proves nothing, because a pause of the machine causes a view change, which adds a
     // block.
-    let (mut follow, mut ordered) = (client.follow(next_block).await.expect("followed"), Vec::new());
+    let mut follow = client.follow(next_block).await.expect("followed");
+    let mut ordered = Vec::new();
     while !ordered.contains(&last.digest()) {
         let block = follow.next().await.expect("goes on").expect("a block");
         ordered.extend(block.operations.iter().map(|operation| operation.leaf.request));

@@ -100,7 +100,8 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
     three(&old).await;
     let saved = Snapshot::save([&old], Counter::default, &file).unwrap();
     saved.restore_single(&new).unwrap();
-    let (home, data) = (NodeDir::new(&new), new.join("data"));
+    let home = NodeDir::new(&new);
+    let data = new.join("data");
     let state = data.join("state.redb");
     let left = || {
         let names =
@@ -119,7 +120,8 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
         }
     };
     let snapshot = SnapshotReader::open(Watched(fs::File::open(&file).unwrap(), put_back)).unwrap();
-    let (committee, origin) = (home.load_committee().unwrap(), home.handovers().unwrap()[0].record.origin);
+    let committee = home.load_committee().unwrap();
+    let origin = home.handovers().unwrap()[0].record.origin;
     let homes = std::slice::from_ref(&home);
     let refused =
         seed_directories(homes, &committee.committee, snapshot, origin, |_| ()).unwrap_err().to_string();

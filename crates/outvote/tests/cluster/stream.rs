@@ -13,7 +13,8 @@ use std::sync::Arc;
 /// next cursor.
 async fn take(client: &Client, from: Sequence, count: usize) -> (Vec<Vec<u8>>, Sequence) {
     let mut follow = client.follow(from).await.expect("followed");
-    let (mut payloads, mut cursor) = (Vec::new(), from);
+    let mut payloads = Vec::new();
+    let mut cursor = from;
     while payloads.len() < count {
         let block = follow.next().await.expect("goes on").expect("a block");
         assert_eq!(block.header.sequence, cursor, "no block is left out or repeated");

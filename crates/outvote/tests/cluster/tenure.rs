@@ -51,7 +51,8 @@ async fn leaders_rotate_after_a_time_but_not_when_idle() {
     let client = cluster.client().await.expect("connected");
     tokio::time::sleep(Duration::from_millis(1_500)).await;
     assert_eq!(view(&cluster), 0, "without any work nobody's turn begins");
-    let (begun, mut expected) = (Instant::now(), 0);
+    let begun = Instant::now();
+    let mut expected = 0;
     while view(&cluster) < 4 {
         assert!(begun.elapsed() < Duration::from_secs(30), "nobody's turn ends");
         expected += 1;

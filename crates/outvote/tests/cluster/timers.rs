@@ -71,7 +71,8 @@ async fn until_logged(clock: &TypedClient<Clock>, expected: &str) {
 
 #[test]
 fn the_sandbox_fires_each_timer_at_its_time() {
-    let (mut clock, ada) = (TypedSandbox::new(Clock("ada")), PublicKey([1; 32]));
+    let mut clock = TypedSandbox::new(Clock("ada"));
+    let ada = PublicKey([1; 32]);
     let start = clock.context_mut().time.0;
     for hours in [1, 2, 3] {
         assert_eq!(clock.execute(ada, Command::Set(HOUR * hours, 0)), Ok(hours.into()));

@@ -32,10 +32,12 @@ async fn a_watch_sees_every_change_despite_restarts_and_a_silent_or_lying_replic
     let mut cluster = Cluster::start(4, || Messenger.into_application()).await.unwrap();
     let ada = cluster.client().await.unwrap().typed::<Messenger>();
     let ben = cluster.client().await.unwrap().typed::<Messenger>();
-    let (a, b) = (ada.public_key().unwrap(), ben.public_key().unwrap());
+    let a = ada.public_key().unwrap();
+    let b = ben.public_key().unwrap();
     // Consecutive watches listen to different replicas.
     let queries = [Query::With(a), Query::OneByOne(a), Query::Filtered(a), Query::With(a)];
-    let (mut watches, mut clock) = (queries.map(|query| ben.watch(query)), ben.watch(Query::Time));
+    let mut watches = queries.map(|query| ben.watch(query));
+    let mut clock = ben.watch(Query::Time);
     let mut time = next(&mut clock).await;
     for count in 0..=5 {
         for watch in &mut watches {
@@ -76,9 +78,10 @@ pub(crate) async fn news(reader: &mut FrameReader) -> ToClient {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_hints_only_at_changed_responses_and_limits_the_watches() {
     let cluster = Cluster::start(4, || Messenger.into_application()).await.unwrap();
-    let (ada, eve) = (cluster.client().await.unwrap().typed::<Messenger>(), KeyPair::generate().unwrap());
-    let (a, known) =
-        (ada.public_key().unwrap(), Answer::done(Messenger::encode_response(&vec![]).unwrap()).digest());
+    let ada = cluster.client().await.unwrap().typed::<Messenger>();
+    let eve = KeyPair::generate().unwrap();
+    let a = ada.public_key().unwrap();
+    let known = Answer::done(Messenger::encode_response(&vec![]).unwrap()).digest();
     let watch = |id, query: Query, known| {
         let query = Client::caller_query(eve.public_key(), query.to_bytes().unwrap()).unwrap();
         ToReplica::WatchQuery { id, min_sequence: Sequence(0), known, query: Blob::new(query).unwrap() }

@@ -221,14 +221,16 @@ async fn idle_clients_that_fill_all_slots_are_evicted_for_a_client_from_another_
     // The other members query the replica's status, and have their own connection slots.
     let has_asked = |id| cluster.report(ReplicaId(id)).unwrap().replicas[FIRST.index()].may_vote.is_some();
     until("all members have asked it", || (1..4).all(has_asked)).await;
-    let (before, mut silent) = (Instant::now(), Vec::new());
+    let before = Instant::now();
+    let mut silent = Vec::new();
     for _ in 0..3 {
         let (mut reader, writer) = connect(&cluster).await;
         assert!(matches!(receive(&mut reader).await, Some(ToClient::Welcome { .. })));
         silent.push((reader, writer));
     }
     let file = cluster.committee();
-    let (address, key) = (file.address(FIRST).unwrap(), file.committee.members[FIRST.index()].link_key);
+    let address = file.address(FIRST).unwrap();
+    let key = file.committee.members[FIRST.index()].link_key;
     let begun = Instant::now();
     let (mut newcomer, _writer) = loop {
         let socket = TcpSocket::new_v4().unwrap();

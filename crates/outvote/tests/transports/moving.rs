@@ -60,7 +60,8 @@ async fn a_malformed_address_or_an_unknown_key_is_refused() {
     let port = free_ports();
     let mut peers = listed_from(1, Mode::Federated, port);
     start_at(&mut peers, port).await;
-    let (handle, key) = (peers.handle(0), peers.link_key(0));
+    let handle = peers.handle(0);
+    let key = peers.link_key(0);
     for malformed in ["", "127.0.0.1", "127.0.0.1:port", "a b:1", &key_address(&key)] {
         assert_eq!(handle.set_peer_address(key, malformed).unwrap_err().kind(), ErrorKind::InvalidInput);
     }

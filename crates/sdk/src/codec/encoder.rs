@@ -66,7 +66,8 @@ impl<'b> Encoder<'b> {
 
     /// Starts a collection whose length is written, and whose items are perhaps sorted, at its end.
     fn buffered(&mut self, is_sorted: bool) -> Result<Collection<'_, 'b>, CodecError> {
-        let (start, layout) = (self.bytes.len(), Layout::Buffered { ends: Vec::new(), is_sorted });
+        let start = self.bytes.len();
+        let layout = Layout::Buffered { ends: Vec::new(), is_sorted };
         Ok(Collection { encoder: self.enter()?, start, item_start: start, layout })
     }
 }

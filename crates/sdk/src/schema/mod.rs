@@ -21,6 +21,7 @@ pub(crate) fn schema_of<M: StateMachine>(machine: &M) -> Schema {
         ("error", tracer.trace(M::Error::shape_probe())),
     ];
     let mut schema = Schema::new(interface, tracer.types, TableList::of(machine).tables);
-    (schema.rules, schema.query_version) = (M::RULES, M::QUERY_VERSION);
+    schema.rules = M::RULES;
+    schema.query_version = M::QUERY_VERSION;
     schema
 }

@@ -63,7 +63,8 @@ impl Tracer {
         if !base.starts_with(|letter: char| letter.is_ascii_uppercase()) {
             base.insert(0, '_');
         }
-        let (mut name, mut number) = (base.clone(), 1);
+        let mut name = base.clone();
+        let mut number = 1;
         while RESERVED_NAMES.contains(&name.as_str()) || self.seen.iter().any(|(_, taken)| *taken == name) {
             number += 1;
             name = format!("{base}{number}");

@@ -155,7 +155,8 @@ impl<K: Key, V: Codec> Table<K, V> {
                 Ok(()) => state.put(&bytes[..key_length], &bytes[key_length..]),
                 Err(error) => {
                     // This text is replicated and must never change.
-                    let (name, reason) = (self.name, error.replicated_reason());
+                    let name = self.name;
+                    let reason = error.replicated_reason();
                     let message = format!("a value cannot be stored in table `{name}`, because {reason}");
                     state.reader().reject("unwritable-table", &message);
                 }

@@ -47,9 +47,11 @@ impl<K: Key, V: Codec> Table<K, V> {
         Old: Codec + for<'a> From<&'a V>,
     {
         assert!(self.former[MAX_UPGRADES - 1].is_none(), "a table can have at most eight upgrades");
-        let (mut index, mut previous) = (0, 1);
+        let mut index = 0;
+        let mut previous = 1;
         while let Some((until, _)) = self.former[index] {
-            (index, previous) = (index + 1, until);
+            index = index + 1;
+            previous = until;
         }
         assert!(version > previous, "the versions of a table's upgrades must ascend from at least 2");
         self.former[index] = Some((version, format_of::<V, Old>));

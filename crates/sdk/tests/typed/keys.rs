@@ -12,7 +12,8 @@ fn encode<K: Key>(key: &K) -> Vec<u8> {
 }
 
 fn check<K: Key + Ord + Debug>([one, other]: [K; 2]) {
-    let (bytes, other_bytes) = (encode(&one), encode(&other));
+    let bytes = encode(&one);
+    let other_bytes = encode(&other);
     assert_eq!(bytes.cmp(&other_bytes), one.cmp(&other));
     assert_eq!(bytes.starts_with(&other_bytes), one == other);
     let mut rest = &bytes[..];

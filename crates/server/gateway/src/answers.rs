@@ -240,7 +240,8 @@ impl Answers {
         mut slot: OwnedMutexGuard<Option<Arc<CachedResponse>>>,
     ) -> Result<Arc<CachedResponse>, ApiError> {
         let client = self.gateway.request_client().await?;
-        let (asked_at, epoch) = (Instant::now(), client.committee().committee.epoch());
+        let asked_at = Instant::now();
+        let epoch = client.committee().committee.epoch();
         let answered =
             client.query_at(query, from.max(self.executed())).await.map_err(|error| from_client(&error))?;
         let json = json_of(&answered);

@@ -55,7 +55,9 @@ pub async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
     // Retry until all three values are from the same epoch, in case a membership change is taking
     // effect.
     let (file, lineage, me) = loop {
-        let (file, me, lineage) = (handle.committee(), handle.me(), handle.lineage());
+        let file = handle.committee();
+        let me = handle.me();
+        let lineage = handle.lineage();
         if lineage.epoch() == file.committee.epoch() {
             break (file, lineage, me);
         }
@@ -64,8 +66,8 @@ pub async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
     let committee = &file.committee;
     let sizes = committee.quorum().ok();
     let report = handle.report();
-    let (origin, handovers) =
-        (handle.origin(), handle.handovers().iter().map(|item| hex::encode(encode(item))));
+    let origin = handle.origin();
+    let handovers = handle.handovers().iter().map(|item| hex::encode(encode(item)));
     // Read the committee file itself, because the replicas' display names are not part of the
     // signed committee.
     let path = NodeDir::new(handle.home()).present_committee();

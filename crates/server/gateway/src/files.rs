@@ -93,7 +93,8 @@ fn read(root: &Path, uri: &Uri, has_slash: bool, headers: &HeaderMap) -> Result<
     let (coding, copy) = compressed_copy(root, &original, headers).unzip();
     let file = copy.unwrap_or(original);
     if file.metadata().is_ok_and(|metadata| metadata.len() > FILE_BYTES_MAX) {
-        let (message, hint) = ("this file exceeds 8 MiB", "split it, or serve it from another web server");
+        let message = "this file exceeds 8 MiB";
+        let hint = "split it, or serve it from another web server";
         return Err(ApiError::new(StatusCode::FORBIDDEN, "file-too-large", message, hint));
     }
     let bytes = std::fs::read(&file).map_err(|_| not_found())?;

@@ -98,7 +98,8 @@ impl Gateway {
             proves_member_key: handle.is_private(),
             ..Inner::new(handle.clone(), ClientConfig::default(), timeout)
         });
-        let (handle, verifier) = (handle.clone(), Arc::default());
+        let handle = handle.clone();
+        let verifier = Arc::default();
         Self {
             handle,
             verifier,
@@ -172,7 +173,8 @@ impl Gateway {
         if self.handle.turns_away(&request).await {
             return Err(too_many_strangers());
         }
-        let (session, nonce) = (request.body.session, request.body.nonce);
+        let session = request.body.session;
+        let nonce = request.body.nonce;
         let is_repeated = self.handle.next_nonce(session).await.is_some_and(|next| nonce < next);
         let inner = if is_repeated { &self.repeated } else { &self.inner };
         let mut turn = PendingGuard::take(inner, session)?;

@@ -77,7 +77,8 @@ mod tests {
 
     #[test]
     fn an_account_behind_a_local_proxy_gets_its_share_from_strangers() {
-        let (mut slots, proxy) = (ListenerSlots::default(), Ipv4Addr::LOCALHOST.into());
+        let mut slots = ListenerSlots::default();
+        let proxy = Ipv4Addr::LOCALHOST.into();
         let held = [None, Some(Digest::ZERO), None]
             .map(|account| std::iter::from_fn(|| slots.take_as(proxy, account)).collect::<Vec<_>>());
         assert_eq!(held.map(|slots| slots.len()), [LISTENERS_MAX, LISTENERS_MAX / 2, 0]);

@@ -101,11 +101,13 @@ impl Statements {
         if let Some((_, json)) = latest.as_ref().filter(|(asked_at, _)| asked_at.elapsed() < SHARED_FOR) {
             return Ok(json.clone());
         }
-        let (client, statements) = (self.gateway.broadcast_client().await?, self.clone());
+        let client = self.gateway.broadcast_client().await?;
+        let statements = self.clone();
         // Spawn a task, so that the round finishes even if this caller disconnects. Otherwise,
         // callers that keep disconnecting could starve the listeners of statements.
         let round = tokio::spawn(async move {
-            let (asked_at, json) = (Instant::now(), statements.collect(&client, Challenge::default()).await);
+            let asked_at = Instant::now();
+            let json = statements.collect(&client, Challenge::default()).await;
             *latest = Some((asked_at, json.clone()));
             json
         });

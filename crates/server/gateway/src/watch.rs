@@ -89,7 +89,8 @@ pub(crate) async fn watch(
     caller: Caller,
     Json(questions): Json<Questions>,
 ) -> Result<Response, ApiError> {
-    let (queries, known) = (questions.decode()?, questions.known_digests()?);
+    let queries = questions.decode()?;
+    let known = questions.known_digests()?;
     let client = callers.gateway.broadcast_client().await?;
     let handles = queries.iter().map(|query| callers.admit(&client, query)).collect::<Result<Vec<_>, _>>()?;
     let slots = {
@@ -103,7 +104,8 @@ pub(crate) async fn watch(
     let expiries = queries.iter().filter_map(|query| Some(CallerQuery::parse(query)?.delegation?.expires.0));
     let duration =
         expiries.map(|us| Duration::from_micros(us).saturating_sub(now())).fold(DURATION_MAX, Ord::min);
-    let (node, epoch) = (callers.gateway.handle().clone(), client.committee().committee.epoch());
+    let node = callers.gateway.handle().clone();
+    let epoch = client.committee().committee.epoch();
     let end = async move {
         tokio::select! {
             () = sleep(duration) => {}

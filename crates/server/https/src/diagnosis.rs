@@ -75,7 +75,9 @@ fn from_authority(home: &Path, config: &HttpsConfig) -> Result<(Option<Certifica
         return Err(Error::TermsNotAccepted(acme::terms_of_service(config)));
     }
     let store = Store::new(home, &Authority::of(home, config)?, &config.host);
-    let (certificate, schedule, now) = (store.certificate()?, store.schedule(), clock::now());
+    let certificate = store.certificate()?;
+    let schedule = store.schedule();
+    let now = clock::now();
     let state = match &certificate {
         Some(certificate) => match certificate.check_time(now) {
             Ok(()) => format!("valid until {}", clock::format(certificate.fields.not_after)),

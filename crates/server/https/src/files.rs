@@ -25,12 +25,14 @@ pub(crate) struct CertificateFiles {
 impl CertificateFiles {
     /// Returns `None` if the settings name no files.
     pub(crate) fn of(home: &Path, config: &HttpsConfig) -> Option<Self> {
-        let (cert, key) = (home.join(config.cert.as_ref()?), home.join(config.key.as_ref()?));
+        let cert = home.join(config.cert.as_ref()?);
+        let key = home.join(config.key.as_ref()?);
         Some(Self { cert, key, host: config.host.clone() })
     }
 
     pub(crate) fn load(&self) -> Result<Certificate, Error> {
-        let (chain, key) = (certificate::read(&self.cert)?, certificate::read(&self.key)?);
+        let chain = certificate::read(&self.cert)?;
+        let key = certificate::read(&self.key)?;
         Certificate::parse((&self.cert, &chain), (&self.key, &key), &self.host)
     }
 }

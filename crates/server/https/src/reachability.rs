@@ -51,7 +51,8 @@ pub(crate) async fn check_listener(config: &HttpsConfig, own: &Certificate) -> O
 /// `own` is `None`, it expects any certificate that this system trusts.
 pub(crate) async fn check(host: &HttpsHost, own: Option<&Certificate>) -> Check {
     let result = |ok, message, fix| Check { subject: "HTTPS address", ok, message, fix };
-    let (name, url) = (host.name(), host.url());
+    let name = host.name();
+    let url = host.url();
     let addresses: Vec<SocketAddr> = match within_time(lookup_host((name, host.port()))).await {
         Ok(addresses) => addresses.take(ADDRESSES_MAX).collect(),
         Err(error) => {
@@ -65,7 +66,8 @@ pub(crate) async fn check(host: &HttpsHost, own: Option<&Certificate>) -> Check 
             return result(true, format!("not checked: {error}"), format!("open {url} in a browser"));
         }
     };
-    let (mut is_reached, mut failures) = (false, Vec::new());
+    let mut is_reached = false;
+    let mut failures = Vec::new();
     for address in addresses {
         let stream = match within_time(TcpStream::connect(address)).await {
             Ok(stream) => stream,

@@ -109,6 +109,7 @@ fn listen(home: &Path, config: &HttpsConfig) -> Result<(TlsListener, Arc<Resolve
         }
         None => return Err(Error::TermsNotAccepted(acme::terms_of_service(config))),
     };
-    let (socket, config) = (listener::bind(config)?, listener::tls_config(Arc::clone(&resolver))?);
+    let socket = listener::bind(config)?;
+    let config = listener::tls_config(Arc::clone(&resolver))?;
     Ok((TlsListener { socket, config, renewal }, resolver))
 }

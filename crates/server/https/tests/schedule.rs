@@ -8,7 +8,9 @@ const START: u64 = 1_800_000_000;
 
 fn certificate(lifetime: u64) -> Fields {
     let mut fields = Fields::default();
-    (fields.not_before, fields.not_after, fields.serial) = (START, START + lifetime, vec![128]);
+    fields.not_before = START;
+    fields.not_after = START + lifetime;
+    fields.serial = vec![128];
     fields
 }
 
@@ -52,7 +54,8 @@ fn a_certificate_is_renewed_in_the_suggested_window_or_at_half_its_lifetime() {
 
 #[test]
 fn at_most_four_orders_fail_in_an_hour_even_if_each_one_crashes_the_replica() {
-    let (mut schedule, mut times) = (Schedule::default(), vec![START]);
+    let mut schedule = Schedule::default();
+    let mut times = vec![START];
     for _ in 0..100 {
         let now = times[times.len() - 1];
         schedule.on_order_started(now);

@@ -171,7 +171,8 @@ impl Operator {
         id: Digest,
         part: fn(&PendingChange) -> &[(ReplicaId, Signature)],
     ) -> Result<usize, ChangeRejection> {
-        let (epoch, me) = (self.lineage().epoch(), self.membership.known().place_of(&self.key)?);
+        let epoch = self.lineage().epoch();
+        let me = self.membership.known().place_of(&self.key)?;
         let has_it = |change: &PendingChange| {
             change.change.id() == id && part(change).iter().any(|(member, _)| *member == me)
         };
@@ -187,7 +188,8 @@ impl Operator {
         address: &str,
         expected: Option<PublicKey>,
     ) -> Result<(Box<GossipResponse>, PublicKey), String> {
-        let (mut exchange, mut connection) = (Exchange::default(), PeerConnection::default());
+        let mut exchange = Exchange::default();
+        let mut connection = PeerConnection::default();
         let file = self.committee();
         let mut members = file.committee.members.iter().zip(&file.addresses);
         let listed = members.find(|(_, listed)| *listed == address).map(|(member, _)| member.link_key);

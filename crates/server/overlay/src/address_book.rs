@@ -40,7 +40,8 @@ impl Shared {
     /// Takes the records that peers have sent, and updates the members' relays. Returns true if a
     /// record was new.
     pub(crate) fn apply_records(&self) -> bool {
-        let (mut book, mut is_changed) = (self.book(), false);
+        let mut book = self.book();
+        let mut is_changed = false;
         let received = self.connections().take_records(&book.followed);
         for record in received {
             is_changed |= book.records.insert(record);

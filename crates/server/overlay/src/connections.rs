@@ -184,7 +184,8 @@ impl Connections {
     pub(crate) fn set_introductions(&mut self, connection: &Connection, list: Peers, records: Vec<Record>) {
         let is_same = |entry: &&mut Entry| entry.connection.stable_id() == connection.stable_id();
         if let Some(entry) = self.entries.iter_mut().find(is_same) {
-            (entry.introductions, entry.records) = (list, records);
+            entry.introductions = list;
+            entry.records = records;
         }
     }
 

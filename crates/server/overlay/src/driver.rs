@@ -68,7 +68,8 @@ async fn serve(
     let relays: RelayMap = shared.relays().give_to_new_endpoint().into_iter().collect();
     let endpoint = binding::bind(shared, relays.clone()).await?;
     let upkeep = tokio::spawn(upkeep::run(Arc::clone(shared), endpoint.clone(), relays.clone()));
-    let (waiting, attempts) = (BTreeMap::new(), JoinSet::new());
+    let waiting = BTreeMap::new();
+    let attempts = JoinSet::new();
     let mut driver = Driver { shared, endpoint: &endpoint, relays, waiting, attempts, stuck_since: None };
     let mut handshakes = Handshakes::default();
     let mut seconds = tokio::time::interval(Duration::from_secs(1));
@@ -155,8 +156,10 @@ impl Driver<'_> {
         }
         if !self.waiting.contains_key(&remote) {
             self.shared.follow_dialled(remote);
-            let (endpoint, target) = (self.endpoint.clone(), self.target(&request));
-            let (shared, stuck_since) = (Arc::clone(self.shared), self.stuck_since);
+            let endpoint = self.endpoint.clone();
+            let target = self.target(&request);
+            let shared = Arc::clone(self.shared);
+            let stuck_since = self.stuck_since;
             self.attempts.spawn(async move {
                 let outcome = async { dialling::connect(&shared, &endpoint, target?, stuck_since).await };
                 Attempt::Dialled(remote, outcome.await)

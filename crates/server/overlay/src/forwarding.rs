@@ -66,8 +66,8 @@ impl Forwarder {
     pub async fn start(endpoint: Arc<Endpoint>, file: PathBuf) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let secret = SecretKey::generate().to_bytes();
-        let (path, content) =
-            (file.clone(), [&secret[..], &listener.local_addr()?.port().to_be_bytes()].concat());
+        let path = file.clone();
+        let content = [&secret[..], &listener.local_addr()?.port().to_be_bytes()].concat();
         tokio::task::spawn_blocking(move || atomic_file::replace(&path, &content, 0o600)).await??;
         let server = Server { endpoint, secret_digest: Digest::of(&secret), streams: Mutex::default() };
         Ok(Self { file, task: tokio::spawn(Arc::new(server).serve(listener)) })
@@ -100,7 +100,8 @@ impl Server {
     }
 
     async fn forward(self: Arc<Self>, mut socket: TcpStream) -> io::Result<()> {
-        let (mut secret, mut remote) = ([0; 32], PublicKey([0; 32]));
+        let mut secret = [0; 32];
+        let mut remote = PublicKey([0; 32]);
         timeout(OPEN_TIMEOUT, socket.read_exact(&mut secret)).await??;
         timeout(OPEN_TIMEOUT, socket.read_exact(&mut remote.0)).await??;
         // The replica dials its members itself, so a client gains nothing from a further dial.

@@ -50,7 +50,8 @@ async fn receive(shared: &Shared, connection: &Connection) {
     while let Ok(mut stream) = connection.accept_uni().await {
         if let Ok(bytes) = stream.read_to_end(LIST_BYTES_MAX).await {
             let text = String::from_utf8_lossy(&bytes);
-            let (list, records) = (Peers::parse(&text), Record::parse_all(&text).collect());
+            let list = Peers::parse(&text);
+            let records = Record::parse_all(&text).collect();
             shared.connections().set_introductions(connection, list, records);
             // A command exits as soon as it has its response, so its packets wait for this write.
             if shared.apply_records() && is_first && !shared.is_replica {

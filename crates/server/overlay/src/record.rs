@@ -75,7 +75,8 @@ impl Record {
             return None;
         }
         let mut fields = text.rsplit_once(';')?.0.split(';');
-        let (key, version) = (PublicKey(from_base64(fields.next()?)?), fields.next()?.parse().ok()?);
+        let key = PublicKey(from_base64(fields.next()?)?);
+        let version = fields.next()?.parse().ok()?;
         let routes = Routes::new(fields.next()?, fields.filter_map(|field| field.parse().ok()));
         Some(Self { key, version, routes, text: text.into() })
     }

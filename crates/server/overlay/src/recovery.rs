@@ -98,7 +98,8 @@ mod tests {
 
     #[test]
     fn a_gap_on_either_clock_counts_as_sleep() {
-        let (wall, minute) = (SystemTime::now(), Duration::from_secs(60));
+        let wall = SystemTime::now();
+        let minute = Duration::from_secs(60);
         for (case, last_tick, expected) in [
             ("an ordinary tick", (ago(1), wall), None),
             ("the monotonic clock stopped during sleep", (ago(1), wall - minute), ASLEEP),

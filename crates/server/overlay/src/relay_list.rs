@@ -137,7 +137,8 @@ pub(crate) struct RelayList {
 
 impl RelayList {
     pub(crate) fn new(cluster: Digest) -> Self {
-        let (token, entries) = (bearer_token(cluster), BTreeMap::new());
+        let token = bearer_token(cluster);
+        let entries = BTreeMap::new();
         Self {
             token,
             entries,
@@ -215,13 +216,16 @@ impl RelayList {
     /// Returns the relays for a new endpoint of iroh.
     pub(crate) fn give_to_new_endpoint(&mut self) -> Vec<Arc<RelayConfig>> {
         self.entries.values_mut().for_each(|entry| (entry.is_given, entry.last_keep_alive) = (false, None));
-        (self.calm_since, self.is_resting, self.is_asking) = (None, false, true);
+        self.calm_since = None;
+        self.is_resting = false;
+        self.is_asking = true;
         self.give()
     }
 
     /// Returns the relays that iroh should have now. Failed ones are left out if another one works.
     pub(crate) fn give(&mut self) -> Vec<Arc<RelayConfig>> {
-        let (has_working, spare) = (self.entries.values().any(Entry::works), self.spare());
+        let has_working = self.entries.values().any(Entry::works);
+        let spare = self.spare();
         let is_wanted = |entry: &Entry| !(has_working && entry.has_failed());
         self.entries.values_mut().for_each(|entry| entry.is_given |= is_wanted(entry));
         let wanted = self.entries.iter().filter(|(url, entry)| is_wanted(entry) && !spare.contains(url));
@@ -314,7 +318,8 @@ impl RelayList {
 
     /// Returns the relays that are due for a check, and notes that their checks have started.
     pub(crate) fn start_checks(&mut self, now: Instant) -> Vec<Arc<RelayConfig>> {
-        let (spare, mut due) = (self.spare(), Vec::new());
+        let spare = self.spare();
+        let mut due = Vec::new();
         for (url, entry) in self.entries.iter_mut().filter(|(url, _)| !spare.contains(url)) {
             let interval = if entry.works() && entry.origin == Origin::Public {
                 // Public relays are shared, so they are spared even while a replica is offline.
@@ -351,7 +356,8 @@ impl RelayList {
 
     /// Returns the dials that are due to keep iroh connected to each of several working relays.
     pub(crate) fn start_keep_alives(&mut self, now: Instant) -> Vec<EndpointAddr> {
-        let (has_several, mut due) = (self.has_several(), Vec::new());
+        let has_several = self.has_several();
+        let mut due = Vec::new();
         let mut skipped = self.spare();
         // iroh never leaves its home relay.
         skipped.extend(self.home.clone().filter(|_| self.is_resting));
@@ -392,7 +398,8 @@ impl RelayList {
         let banned = self.announced.iter().filter(|url| !self.entries.contains_key(*url)).map(|url| {
             let mut state = RelayState::default();
             state.url = url.origin().ascii_serialization();
-            (state.is_checked, state.error) = (true, Some(BANNED.into()));
+            state.is_checked = true;
+            state.error = Some(BANNED.into());
             state
         });
         self.entries.iter().map(state).chain(banned).collect()

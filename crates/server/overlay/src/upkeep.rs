@@ -26,9 +26,11 @@ const OWN_ADDRESSES_MAX: usize = 7;
 /// Runs until it is aborted. `relays` is the map that `endpoint` uses.
 pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMap) {
     let (mut saved, mut saved_records) = Default::default();
-    let (mut needs_mdns, mut has_warned) = (shared.settings.mdns, false);
+    let mut needs_mdns = shared.settings.mdns;
+    let mut has_warned = false;
     let started = Instant::now();
-    let (mut kept, mut has_had_home) = (None, false);
+    let mut kept = None;
+    let mut has_had_home = false;
     loop {
         // Multicast fails until the machine has joined a network.
         match needs_mdns.then(|| mdns::start(&endpoint, shared.is_replica)) {
@@ -42,7 +44,8 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
         shared.relays().set_home(home.as_ref().map(|status| status.url().clone()));
         // Only the first home is saved, because iroh alternates between similar relays.
         if let Some(home) = home.as_ref().filter(|_| !has_had_home) {
-            (shared.peers().home_relay, has_had_home) = (Some(home.url().clone()), true);
+            shared.peers().home_relay = Some(home.url().clone());
+            has_had_home = true;
         }
         rest_or_wake(&shared, &endpoint, &mut kept).await;
         follow_relays(&shared, &endpoint, &relays).await;
@@ -85,7 +88,8 @@ async fn rest_or_wake(shared: &Shared, endpoint: &Endpoint, kept: &mut Option<Ve
 
 /// Gives iroh the relays that were added to the list, and takes away those that were removed.
 async fn follow_relays(shared: &Shared, endpoint: &Endpoint, relays: &RelayMap) {
-    let (given, wanted) = (relays.relays::<Vec<_>>(), shared.relays().give());
+    let given = relays.relays::<Vec<_>>();
+    let wanted = shared.relays().give();
     for relay in given.iter().filter(|relay| !wanted.contains(relay)) {
         endpoint.remove_relay(&relay.url).await;
     }

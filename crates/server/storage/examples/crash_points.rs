@@ -92,7 +92,8 @@ fn run(time: Duration, from: &[&str]) -> Result<(), Failure> {
         ["--from", place @ ..] => place_of(place)?,
         _ => return Err(usage()),
     };
-    let (start, judged) = (Instant::now(), Judged::default());
+    let start = Instant::now();
+    let judged = Judged::default();
     for round in first.. {
         for (name, tour, _) in &SUBJECTS[subject..] {
             let count = tour(start, &judged, workload, round)?;
@@ -114,11 +115,14 @@ fn tour<S: Subject<Step: Sync>>(
     round: u64,
 ) -> Result<Count, Failure> {
     let all = workloads::<S>(depth(round).steps);
-    let (mut said, of, name) = (Instant::now(), all.len(), S::NAME);
+    let mut said = Instant::now();
+    let of = all.len();
+    let name = S::NAME;
     crash_all::<S>(&all, first, &depth(round), judged, |next, count| {
         if said.elapsed() >= PROGRESS && next < of {
             said = Instant::now();
-            let (seconds, Count { points, disks, .. }) = (start.elapsed().as_secs(), count);
+            let seconds = start.elapsed().as_secs();
+            let Count { points, disks, .. } = count;
             println!(
                 "{seconds} s: round {round}, {name}: {next} of {of} workloads, {points} points, \
                  {disks} disks (to go on later: --from {name} {next} {round})"
@@ -150,7 +154,8 @@ fn flip_all() -> Result<(), Failure> {
         println!("{file}: {:?}", flip(&sample, &file, all_bits(&sample.0, &file), judge_log)?);
     }
     let sample = state_sample();
-    let (end, said) = (all_bits(&sample.0, "state").end, Instant::now());
+    let end = all_bits(&sample.0, "state").end;
+    let said = Instant::now();
     let bits = || {
         all_bits(&sample.0, "state").inspect(|bit| {
             if bit % 200_000 == 0 {

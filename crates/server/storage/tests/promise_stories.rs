@@ -278,7 +278,8 @@ fn told_alone() -> Option<u64> {
 }
 
 fn tell(name: &str, stories: u64, fate: Fate) -> (u64, u64) {
-    let (mut gaps, mut losses) = (0, 0);
+    let mut gaps = 0;
+    let mut losses = 0;
     for number in told_alone().map_or(0..stories, |alone| alone..alone + 1) {
         let told = std::panic::catch_unwind(|| Story::begin(number, fate).run());
         let (found, is_lost) = told.unwrap_or_else(|_| {

@@ -80,7 +80,8 @@ impl Listener {
                         self.shared.refused("too many handshakes at once", remote);
                         continue;
                     };
-                    let (this, unfinished) = (self.clone(), unfinished.clone());
+                    let this = self.clone();
+                    let unfinished = unfinished.clone();
                     tokio::spawn(async move {
                         let admitted = this.admit_in_time(socket, remote).await;
                         drop(place);

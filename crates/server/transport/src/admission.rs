@@ -173,7 +173,8 @@ impl Admission {
 
     /// Reserves handshake capacity for a replica's configured address.
     pub(crate) fn add_member(&self, ip: IpAddr) {
-        let (mut members, ip) = (lock(&self.members), ip.to_canonical());
+        let mut members = lock(&self.members);
+        let ip = ip.to_canonical();
         // If a replica connected from here before the DNS lookup finished, keep the reservation
         // even when that replica moves.
         members.last_addresses.retain(|_, address| *address != ip);
@@ -188,7 +189,8 @@ impl Admission {
     /// Reserves capacity for the address from which a replica has authenticated. That address may
     /// differ from the configured one because of NAT, or the DNS lookup may have failed at startup.
     pub(crate) fn record_address(&self, member: ReplicaId, ip: IpAddr) {
-        let (mut members, ip) = (lock(&self.members), ip.to_canonical());
+        let mut members = lock(&self.members);
+        let ip = ip.to_canonical();
         let is_listed = members.reserved.contains_key(&ip)
             && !members.last_addresses.values().any(|address| *address == ip);
         if is_listed {
@@ -207,7 +209,8 @@ impl Admission {
     /// Acquires a handshake slot. If it returns `None`, the caller closes the connection unread.
     /// `is_local` means that the connection comes from this machine.
     pub(crate) fn handshake(&self, ip: IpAddr, is_local: bool) -> Option<HandshakePermit> {
-        let (mut members, from) = (lock(&self.members), network(ip));
+        let mut members = lock(&self.members);
+        let from = network(ip);
         let own = members.reserved.get_mut(&ip.to_canonical());
         let is_member = own.is_some();
         if let Some(own) = own {
@@ -243,7 +246,8 @@ impl Admission {
     /// Acquires a client connection slot, evicting another client if necessary. Returns `None` if
     /// this address is at its limit, or if all slots are taken and nobody can be evicted.
     pub(crate) fn client(&self, ip: IpAddr) -> Option<(ClientPermit, Evicted)> {
-        let (from, now_s) = (network(ip), self.clients.now_s.load(Ordering::Relaxed));
+        let from = network(ip);
+        let now_s = self.clients.now_s.load(Ordering::Relaxed);
         let mut slots = lock(&self.clients.slots);
         let own = slots.get(&from).map_or(0, Vec::len);
         if own >= self.per_ip_max {

@@ -40,7 +40,8 @@ mod tests {
     /// Like `timeout`, but counts short steps, so that a pause of the whole machine does not use up
     /// `time`.
     async fn within<T>(time: Duration, future: impl Future<Output = T>) -> Option<T> {
-        let (mut future, step) = (pin!(future), Duration::from_millis(10));
+        let mut future = pin!(future);
+        let step = Duration::from_millis(10);
         for _ in 0..time.as_millis() / step.as_millis() {
             if let Ok(output) = timeout(step, future.as_mut()).await {
                 return Some(output);
@@ -54,7 +55,8 @@ mod tests {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
         let listener = socket.listen(0).unwrap();
-        let (address, mut waiting) = (listener.local_addr().unwrap(), Vec::new());
+        let address = listener.local_addr().unwrap();
+        let mut waiting = Vec::new();
         while let Ok(connected) = timeout(Duration::from_millis(500), TcpStream::connect(address)).await {
             waiting.push(connected.unwrap());
         }

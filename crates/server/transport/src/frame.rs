@@ -106,7 +106,8 @@ impl FrameBuffer {
         }
         let mut long = Vec::with_capacity(part.len() + bytes_to_reserve(part.len(), missing));
         long.extend_from_slice(part);
-        (self.long, self.missing) = (long, missing);
+        self.long = long;
+        self.missing = missing;
         self.bytes.clear();
         Ok(())
     }

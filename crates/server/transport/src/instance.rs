@@ -63,7 +63,8 @@ impl Instance {
 
     /// Decodes an instance. All zeros decode as `None`.
     pub(crate) fn from_bytes(encoded: &[u8; INSTANCE_BYTES]) -> Option<Self> {
-        let (mut started_us, mut number) = ([0; 8], [0; 16]);
+        let mut started_us = [0; 8];
+        let mut number = [0; 16];
         started_us.copy_from_slice(&encoded[..8]);
         number.copy_from_slice(&encoded[8..]);
         (*encoded != [0; INSTANCE_BYTES]).then(|| Self::new(u64::from_be_bytes(started_us), number))

@@ -121,7 +121,8 @@ fn encode_notice(notice: &ProcessNotice) -> [u8; NOTICE_BYTES] {
 }
 
 fn decode_notice(encoded: &[u8; NOTICE_BYTES]) -> ProcessNotice {
-    let (mut other, mut signature) = ([0; INSTANCE_BYTES], [0; SIGNATURE_BYTES]);
+    let mut other = [0; INSTANCE_BYTES];
+    let mut signature = [0; SIGNATURE_BYTES];
     other.copy_from_slice(&encoded[..INSTANCE_BYTES]);
     signature.copy_from_slice(&encoded[INSTANCE_BYTES..]);
     ProcessNotice { other: Instance::from_bytes(&other), signature: decode_signature(&signature) }

@@ -90,7 +90,8 @@ async fn write<W: AsyncWrite + Unpin>(
     writer: &mut W,
 ) -> TransportError {
     let outbox = shared.outbox(peer, class);
-    let (mut frames, mut scratch) = (Vec::new(), Vec::with_capacity(WRITE_BATCH_BYTES));
+    let mut frames = Vec::new();
+    let mut scratch = Vec::with_capacity(WRITE_BATCH_BYTES);
     loop {
         outbox.take(WRITE_BATCH_BYTES, &mut frames).await;
         if let Err(error) = write_frames(writer, &frames, &mut scratch, shared.limits.stall_timeout).await {

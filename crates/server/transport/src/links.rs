@@ -414,7 +414,8 @@ impl Links {
             if id > me {
                 let side = ClientSide::new(member.link_key, Some(key))?;
                 for class in Class::BOTH {
-                    let (shared, side) = (shared.clone(), side.clone());
+                    let shared = shared.clone();
+                    let side = side.clone();
                     tokio::spawn(Dialler { shared, peer: id, class, side, ours: key.public_key() }.run());
                 }
             } else if id < me {

@@ -45,7 +45,9 @@ impl Outbox {
     /// disconnected.
     #[must_use]
     pub fn new(bytes_max: usize, idle_bytes_max: usize) -> Self {
-        let (queue, wake, dropped) = (Mutex::default(), Notify::new(), AtomicU64::new(0));
+        let queue = Mutex::default();
+        let wake = Notify::new();
+        let dropped = AtomicU64::new(0);
         Self { queue, wake, dropped, bytes_max, idle_bytes_max: idle_bytes_max.min(bytes_max) }
     }
 

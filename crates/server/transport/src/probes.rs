@@ -43,7 +43,8 @@ impl Handshakes {
     /// Feeds untrusted bytes to the listening side. Returns true if they complete a handshake.
     #[must_use]
     pub fn listen(&self, bytes: &[u8]) -> bool {
-        let (mut acceptor, mut rest) = (Acceptor::default(), bytes);
+        let mut acceptor = Acceptor::default();
+        let mut rest = bytes;
         while !rest.is_empty() {
             if acceptor.read_tls(&mut rest).is_err() {
                 return false;

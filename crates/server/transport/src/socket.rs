@@ -89,7 +89,9 @@ impl Socket {
         self.allowance = None;
         let mut buffer = vec![0; read_bytes.max(self.end - self.start)].into_boxed_slice();
         buffer[..self.end - self.start].copy_from_slice(&self.buffer[self.start..self.end]);
-        (self.end, self.start, self.buffer) = (self.end - self.start, 0, buffer);
+        self.end = self.end - self.start;
+        self.start = 0;
+        self.buffer = buffer;
     }
 
     /// Configures the socket for a client. Limits the kernel's buffers in each direction, which use
@@ -129,7 +131,8 @@ impl Socket {
         }
         let mut room = ReadBuf::new(&mut self.buffer[..max]);
         ready!(Pin::new(&mut self.inner).poll_read(cx, &mut room))?;
-        (self.start, self.end) = (0, room.filled().len());
+        self.start = 0;
+        self.end = room.filled().len();
         if let Some(allowance) = self.allowance.as_mut() {
             *allowance -= self.end;
         }

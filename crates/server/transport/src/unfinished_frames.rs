@@ -32,13 +32,15 @@ pub(crate) struct Unfinished {
 impl Unfinished {
     /// Creates the accounting for data received from a client.
     pub(crate) fn new(all: &AllUnfinished, limits: &Limits) -> Self {
-        let (all_max, time_limit) = (limits.unfinished_max, limits.unfinished_timeout);
+        let all_max = limits.unfinished_max;
+        let time_limit = limits.unfinished_timeout;
         Self { bytes: 0, waited: Duration::ZERO, all: Arc::clone(all), all_max, time_limit }
     }
 
     /// Creates the accounting for data sent to a client.
     pub(crate) fn outgoing(all: &AllUnfinished, limits: &Limits) -> Self {
-        let (all_max, time_limit) = (limits.unsent_max, limits.stall_timeout);
+        let all_max = limits.unsent_max;
+        let time_limit = limits.stall_timeout;
         Self { bytes: 0, waited: Duration::ZERO, all: Arc::clone(all), all_max, time_limit }
     }
 
@@ -151,7 +153,8 @@ mod tests {
     #[ignore = "slow"]
     async fn a_client_that_is_receiving_data_is_not_idle() {
         let hasty = Limits { stall_timeout: Duration::from_millis(10), ..Limits::default() };
-        let (mut told, uses) = (Unfinished::outgoing(&AllUnfinished::default(), &hasty), AtomicUsize::new(0));
+        let mut told = Unfinished::outgoing(&AllUnfinished::default(), &hasty);
+        let uses = AtomicUsize::new(0);
         // At the beginning, and a second later.
         let telling = async {
             while uses.load(Ordering::Relaxed) < 2 {

@@ -21,7 +21,8 @@ struct Stage {
 
 impl Stage {
     async fn new() -> Self {
-        let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+        let (one, at_one) = loopback();
+        let (two, at_two) = loopback();
         let line = Link::to(at_two.parse().unwrap());
         let proxy = Proxy::start(SocketAddr::from(([127, 0, 0, 1], 0)), line, 7).await.unwrap();
         // The one with the lower index dials, and finds the proxy where the other is said to be.
@@ -68,7 +69,8 @@ impl Stage {
 #[tokio::test]
 #[ignore = "slow"]
 async fn a_redial_spares_a_large_frame_that_is_arriving_slowly() {
-    let (mut stage, frame) = (Stage::new().await, vec![7; 2_000_000]);
+    let mut stage = Stage::new().await;
+    let frame = vec![7; 2_000_000];
     stage.control().set_both(Conditions { bytes_per_second: Some(200_000), ..Conditions::default() });
     stage.a.sender.send(ReplicaId(1), true, frame.clone().into());
     for _ in 0..2 {

@@ -84,7 +84,9 @@ impl<D: Disk> ReplicaLog<D> {
     /// Fails if the disk cannot be read, or if a record cannot be decoded because a newer version
     /// wrote it.
     pub fn recover(log: Log<D>, executed: Executed) -> Result<(Self, Recovered, Vec<Damage>), WalError> {
-        let (mut records, mut blocks, mut damages) = (Vec::new(), BTreeMap::new(), Vec::new());
+        let mut records = Vec::new();
+        let mut blocks = BTreeMap::new();
+        let mut damages = Vec::new();
         let places = BlockPositions::default();
         for entry in log.records() {
             let stored = match entry? {

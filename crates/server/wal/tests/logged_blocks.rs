@@ -104,7 +104,9 @@ fn records_rewritten_at_a_checkpoint_survive_the_pruning_of_older_ones() {
 fn log_with_history() -> (SimDisk, Vec<Record>) {
     let certificate = |sequence| {
         let header = block(sequence).header.body;
-        let (view, id, votes) = (header.view, header.id(), BoundedVec::default());
+        let view = header.view;
+        let id = header.id();
+        let votes = BoundedVec::default();
         Certificate { phase: Phase::Commit, view, sequence: header.sequence, id, votes }
     };
     // After a state transfer, the lock can be older than the checkpoint.

@@ -21,9 +21,11 @@ pub fn escape(text: &str) -> Cow<'_, str> {
         return Cow::Borrowed(text);
     }
     let mut escaped = String::with_capacity(text.len() + 16);
-    let (mut at, mut closing_at) = (0, None);
+    let mut at = 0;
+    let mut closing_at = None;
     while let Some(character) = text[at..].chars().next() {
-        let (before, after) = (&text[..at], &text[at + character.len_utf8()..]);
+        let before = &text[..at];
+        let after = &text[at + character.len_utf8()..];
         let flag = if character == BLACK_FLAG { leading_emoji(&text[at..]) } else { "" };
         match character {
             _ if !flag.is_empty() => escaped.push_str(flag),
@@ -46,7 +48,8 @@ pub fn escape(text: &str) -> Cow<'_, str> {
 
 /// Returns true if an invisible character has an ordinary use between these neighbours.
 fn is_part_of_writing(before: &str, character: char, after: &str) -> bool {
-    let (previous, next) = (before.chars().next_back(), after.chars().next());
+    let previous = before.chars().next_back();
+    let next = after.chars().next();
     match character {
         // A direction mark affects the layout no more than a visible Hebrew or Latin letter does.
         '\u{61c}' | '\u{200e}' | '\u{200f}' => true,
@@ -124,7 +127,8 @@ pub fn escape_name(name: &str) -> Cow<'_, str> {
 /// Escapes each character that NFC normalisation would merge with the previous character or replace
 /// with an equivalent.
 fn escape_non_nfc(name: &str) -> String {
-    let (mut escaped, mut whole) = (String::with_capacity(name.len() + 16), String::new());
+    let mut escaped = String::with_capacity(name.len() + 16);
+    let mut whole = String::new();
     for character in name.chars() {
         let length = whole.len();
         whole.push(character);

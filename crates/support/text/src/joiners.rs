@@ -18,7 +18,8 @@ pub(crate) fn leading_emoji(text: &str) -> &str {
 
 /// Returns true if a zero-width joiner or non-joiner visibly changes the adjacent letters.
 pub(crate) fn is_joiner_needed(before: &str, joiner: char, after: &str) -> bool {
-    let (previous, next) = (before.chars().next_back(), after.chars().next());
+    let previous = before.chars().next_back();
+    let next = after.chars().next();
     let (Some(previous), next) = (previous, next.unwrap_or(' ')) else { return false };
     match joiner {
         NON_JOINER => {

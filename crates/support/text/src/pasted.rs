@@ -26,7 +26,8 @@ const KEY_DIGITS: usize = 64;
 #[must_use]
 pub fn clean(text: &str) -> Zeroizing<String> {
     let decoded = percent_decoded(text);
-    let (mut cleaned, mut rest) = (Zeroizing::new(String::with_capacity(decoded.len())), decoded.as_str());
+    let mut cleaned = Zeroizing::new(String::with_capacity(decoded.len()));
+    let mut rest = decoded.as_str();
     while let Some(first) = rest.chars().next() {
         let entity = ENTITIES.iter().find(|(entity, _)| rest.starts_with(entity));
         let (length, sign) = entity.map_or((first.len_utf8(), first), |(entity, sign)| (entity.len(), *sign));
@@ -82,7 +83,8 @@ pub fn words(cleaned: &str) -> Vec<&str> {
 pub fn find_token<T, E>(text: &str, parse: impl Fn(&str) -> Result<T, E>) -> Option<Result<T, E>> {
     let cleaned = clean(text);
     let (version, digits) = split_token(&cleaned)?;
-    let (mut token, mut ends) = (Zeroizing::new(format!("{version}-")), Vec::new());
+    let mut token = Zeroizing::new(format!("{version}-"));
+    let mut ends = Vec::new();
     for (at, sign) in digits.char_indices().take_while(|(at, _)| *at < TOKEN_BYTES_MAX) {
         if !sign.is_ascii_alphanumeric() {
             ends.push(token.len());
@@ -140,7 +142,8 @@ impl Kind {
     pub fn of(text: &str) -> Option<Self> {
         let mut cleaned = clean(text);
         cleaned.make_ascii_lowercase();
-        let (joined, words) = (Zeroizing::new(cleaned.replace(' ', "")), words(&cleaned));
+        let joined = Zeroizing::new(cleaned.replace(' ', ""));
+        let words = words(&cleaned);
         let starts_with_secret = |text: &str| {
             text.bytes().filter(|byte| *byte != b' ').take_while(u8::is_ascii_alphanumeric).count() >= 32
         };

@@ -34,7 +34,8 @@ export class Batches {
 
   /** Returns the transport for one attempt to send one of `count` waiting commands. */
   transportOf(submission: Submission, count: number, isOldest: boolean): Transport {
-    const [{ askedAtMs }, { payload }] = [deliveryOf(submission), submission];
+    const { askedAtMs } = deliveryOf(submission);
+    const { payload } = submission;
     const post: Transport['post'] = (origin, ...rest) => {
       // E3: the later requests may hold every slot while they wait for this one.
       if (isOldest) {

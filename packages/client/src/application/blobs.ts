@@ -58,7 +58,8 @@ export async function upload(
 }
 
 export async function download(client: BlobClient, id: string, signal: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
-  const [manifest, chunks] = [await client.manifest(id, signal), [] as Uint8Array[]];
+  const manifest = await client.manifest(id, signal);
+  const chunks = [] as Uint8Array[];
   while (chunks.length < manifest.digests.length) {
     chunks.push(await client.chunk(id, manifest, chunks.length, signal));
   }

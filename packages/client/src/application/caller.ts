@@ -104,11 +104,9 @@ export class Caller {
     let gateway = this.#gateways.get(origin.url);
     if (gateway === undefined || Math.abs(Date.now() - gateway.fetchedMs) > keptMs) {
       const json = await this.#replicas.getFrom(origin, '/api/v1/gateway');
-      const [presenter, linkKey, timeUs] = [
-        bytesIn(field(json, 'presenter')),
-        bytesIn(field(json, 'link_key')),
-        count(field(json, 'time_us')),
-      ];
+      const presenter = bytesIn(field(json, 'presenter'));
+      const linkKey = bytesIn(field(json, 'link_key'));
+      const timeUs = count(field(json, 'time_us'));
       if (presenter.length !== 32 || linkKey.length !== 32 || timeUs === null) {
         throw new UnreachableError('the gateway’s description of itself is malformed');
       }

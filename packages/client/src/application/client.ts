@@ -119,8 +119,11 @@ class Connection implements ByteClient {
 
   constructor(core: CoreClient, membership: Membership, sessions: Session[], streamName: string, checkMs: number) {
     const { key, replicas, closed } = core;
-    [this.publicKey, this.isKeyPersistent] = [toHex(key.publicKey), key.isKeyPersistent];
-    [this.#core, this.#membership, this.#needsPersistence] = [core, membership, !sessions.some(({ isShared }) => isShared)];
+    this.publicKey = toHex(key.publicKey);
+    this.isKeyPersistent = key.isKeyPersistent;
+    this.#core = core;
+    this.#membership = membership;
+    this.#needsPersistence = !sessions.some(({ isShared }) => isShared);
     core.setOnline(membership.wasReached);
     this.#status = new StatusTracker(core, () => this.#caller.nextNonce(), checkMs);
     this.#caller = new Caller(core, this.#status);

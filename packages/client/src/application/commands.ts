@@ -68,10 +68,13 @@ export class Commands {
   #isNonceChecked: boolean;
 
   constructor(services: Services, { key, author, isShared }: Session) {
-    [this.#services, this.#key, this.#isNonceChecked] = [services, key, key.isNew];
+    this.#services = services;
+    this.#key = key;
+    this.#isNonceChecked = key.isNew;
     const { cluster } = services.membership;
     [this.#outbox, this.#results] = [new Outbox(this.#sessionIn(cluster)), new Results(this.#sessionIn(cluster))];
-    const [missed, batches] = [new WeakMap<SignedRequest, number>(), new Batches(services.replicas)];
+    const missed = new WeakMap<SignedRequest, number>();
+    const batches = new Batches(services.replicas);
     const nextNonce = () => services.caller.nextNonce(key);
     this.#sender = services.core.openSender({
       key,
@@ -242,7 +245,8 @@ export class Commands {
   }
 
   #record(outcome: Proven | null, submission: Submission): Promise<void> {
-    const [{ nonce, payload }, { letter, request }] = [submission, deliveryOf(submission)];
+    const { nonce, payload } = submission;
+    const { letter, request } = deliveryOf(submission);
     const { status, membership } = this.#services;
     let result: Result = null;
     if (outcome !== null && request !== null) {

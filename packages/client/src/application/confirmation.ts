@@ -11,7 +11,9 @@ const ENTRY_BYTES = 2 + 8 + 64;
 
 /** Leaves out the fields of a caller query that the gateway can fill in. */
 function shortened(signed: Uint8Array): Uint8Array<ArrayBuffer> {
-  const [caller, expiryRandomAndSignature, query] = [signed.subarray(17, 49), signed.subarray(82, 170), signed.subarray(174)];
+  const caller = signed.subarray(17, 49);
+  const expiryRandomAndSignature = signed.subarray(82, 170);
+  const query = signed.subarray(174);
   return new Uint8Array(concat(caller, expiryRandomAndSignature, query));
 }
 

@@ -156,7 +156,8 @@ export class Membership {
     for (const one of shown) {
       const predecessors = [...new Set(predecessorsOf(one))];
       if (predecessors.length > this.#predecessors.length) {
-        [this.#predecessors, this.#handovers] = [predecessors, field(one.description, 'handovers') ?? []];
+        this.#predecessors = predecessors;
+        this.#handovers = field(one.description, 'handovers') ?? [];
       }
     }
     const description = current.at(-1)?.description;

@@ -16,7 +16,9 @@ export class StatusTracker {
 
   /** `probe` sends a cheap query, whose outcome comes back through `onVerified` or `onFailed`. */
   constructor(core: CoreClient, probe: () => Promise<unknown>, checkMs: number) {
-    [this.#core, this.#probe, this.#checkMs] = [core, probe, checkMs];
+    this.#core = core;
+    this.#probe = probe;
+    this.#checkMs = checkMs;
     core.closed.addEventListener('abort', () => this.#probing.abort());
   }
 

@@ -22,7 +22,8 @@ export type Update = { query: string; verified: Verified };
 
 /** Yields the lines of a response. */
 async function* linesOf({ body }: Response): AsyncGenerator<string> {
-  const [reader, decoder] = [body?.getReader(), new TextDecoder()];
+  const reader = body?.getReader();
+  const decoder = new TextDecoder();
   let rest = '';
   for (let part = await reader?.read(); part?.done === false && rest.length <= MAX_ANSWER_BYTES; part = await reader?.read()) {
     const lines = (rest + decoder.decode(part.value, { stream: true })).split('\n');
@@ -52,7 +53,8 @@ export class WatchStream {
   readonly #comparisons = new Set<ReturnType<typeof setTimeout>>();
 
   constructor(services: Services, onUpdate: (update: Update) => void) {
-    [this.#services, this.#onUpdate] = [services, onUpdate];
+    this.#services = services;
+    this.#onUpdate = onUpdate;
   }
 
   /** Replaces the queries. An empty list closes the stream. */
@@ -73,7 +75,8 @@ export class WatchStream {
 
   /** Abandons the gateway unless the stream soon catches up with this response from elsewhere. */
   compare({ query, verified }: Update): void {
-    const [stream, { membership }] = [this.#stream, this.#services];
+    const stream = this.#stream;
+    const { membership } = this.#services;
     if (verified.epoch > membership.committee.epoch) {
       void membership.refresh().then(() => stream.abort());
     }
@@ -92,9 +95,12 @@ export class WatchStream {
     await pause(0, signal);
     for (let failures = 0; this.#watches.size > 0; failures += 1) {
       const { origins } = this.#services.replicas;
-      const [origin, stream, startMs] = [origins[this.#turn % origins.length] as Origin, new AbortController(), Date.now()];
+      const origin = origins[this.#turn % origins.length] as Origin;
+      const stream = new AbortController();
+      const startMs = Date.now();
       this.#stream = stream;
-      const [queries, connections] = [[...this.#watches.keys()], [] as Promise<void>[]];
+      const queries = [...this.#watches.keys()];
+      const connections = [] as Promise<void>[];
       while (queries.length > 0) {
         connections.push(this.#listen(origin, queries.splice(0, MAX_WATCHES), stream.signal));
       }
@@ -129,7 +135,8 @@ export class WatchStream {
       const json = parseJson(line);
       const index = count(field(json, 'index')) ?? -1;
       const response = completed(field(json, 'response') ?? null, known[index]);
-      const [query, question] = [queries[index], questions[index]];
+      const query = queries[index];
+      const question = questions[index];
       if (query === undefined || question === undefined || isGatewayFault(response)) {
         return;
       }

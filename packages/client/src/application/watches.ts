@@ -38,7 +38,8 @@ export class Watches {
 
   /** Tabs with the same `name` share a stream. */
   constructor(services: Services, name: string, checkMs: number) {
-    [this.#services, this.#checkMs] = [services, checkMs];
+    this.#services = services;
+    this.#checkMs = checkMs;
     const open: OpenStream = (onUpdate) => new WatchStream(services, onUpdate);
     const show = (update: Update) => this.#show(update);
     this.#source =

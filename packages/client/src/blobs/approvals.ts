@@ -32,7 +32,9 @@ export class Approvals {
   #epoch: bigint;
 
   constructor(id: string, committee: Committee) {
-    [this.#statement, this.#committee, this.#epoch] = [approvalStatement(id), committee, committee.epoch];
+    this.#statement = approvalStatement(id);
+    this.#committee = committee;
+    this.#epoch = committee.epoch;
   }
 
   /** Returns a quorum of approvals in the order of their replicas, or `null` if there are fewer. */

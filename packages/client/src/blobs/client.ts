@@ -67,7 +67,10 @@ export class BlobClient {
     timing = TIMING,
     fetching: Fetch = (url, init) => fetch(url, init),
   ) {
-    [this.replicas, this.#access, this.timing, this.#fetch] = [new TransferOrder(replicas), access, timing, fetching];
+    this.replicas = new TransferOrder(replicas);
+    this.#access = access;
+    this.timing = timing;
+    this.#fetch = fetching;
   }
 
   async put(origin: Origin, id: string, part: 'manifest' | number, body: Uint8Array, signal?: AbortSignal): Promise<void> {
@@ -138,7 +141,8 @@ export class BlobClient {
    * whether the replica or this device's connection is slow.
    */
   async #fromAnyReplica<T>(request: Request, verify: (bytes: Uint8Array) => Promise<T | null>): Promise<T> {
-    const [race, lanes] = [new AbortController(), new Limiter(2)];
+    const race = new AbortController();
+    const lanes = new Limiter(2);
     const stop = () => race.abort();
     let running = 0;
     const attempt = async (origin: Origin): Promise<T> => {
@@ -196,7 +200,8 @@ export class BlobClient {
       if (!response.ok) {
         throw new HttpError(response.status, '');
       }
-      const [reader, pieces] = [response.body?.getReader(), [] as Uint8Array[]];
+      const reader = response.body?.getReader();
+      const pieces = [] as Uint8Array[];
       let length = 0;
       for (let piece = await reader?.read(); piece?.done === false; piece = await reader?.read()) {
         if ((length += piece.value.length) > limit) {

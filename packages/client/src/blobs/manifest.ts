@@ -6,7 +6,8 @@ import { digest } from '../verify/digest.ts';
 
 export const BLOB_CHUNK_BYTES = 256 * 1024;
 export const MAX_BLOB_BYTES = 128 * 1024 * 1024;
-const [SIZE_BYTES, DIGEST_BYTES] = [8, 32];
+const SIZE_BYTES = 8;
+const DIGEST_BYTES = 32;
 export const MAX_MANIFEST_BYTES = SIZE_BYTES + (DIGEST_BYTES * MAX_BLOB_BYTES) / BLOB_CHUNK_BYTES;
 
 /** A blob's size, and the SHA-256 digest of each chunk. */

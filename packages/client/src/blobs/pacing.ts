@@ -20,9 +20,11 @@ const MIN_PIECE_BYTES = 16 * 1024;
  * The lanes pause between rounds, so that the round-trip time can be measured with an empty queue.
  * A pause costs two round trips, so a round lasts at least this long and this many round trips.
  */
-const [ROUND_MS, ROUND_TRIPS_PER_ROUND] = [2_000, 50];
+const ROUND_MS = 2_000;
+const ROUND_TRIPS_PER_ROUND = 50;
 /** The number of recent round trips and responses on which the estimates are based. */
-const [ROUND_TRIPS, RESPONSES] = [3, 8];
+const ROUND_TRIPS = 3;
+const RESPONSES = 8;
 /** The upload waits for a message only until it is this old, because it may be stuck. */
 const MESSAGE_MS = 500;
 
@@ -94,7 +96,8 @@ class LinkEstimate {
 
 /** Sends these chunks. After a failure, the caller must abort the other lane's requests. */
 export async function sendPaced(transfer: Transfer, numbers: readonly number[], now = () => performance.now()): Promise<void> {
-  const [link, unstarted] = [new LinkEstimate(), [...numbers]];
+  const link = new LinkEstimate();
+  const unstarted = [...numbers];
   let unsent = numbers.length;
 
   /** Sends one chunk after another, and yields after each request. */

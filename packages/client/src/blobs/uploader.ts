@@ -26,7 +26,8 @@ export type ReservedBlob = {
  * a later attempt may succeed.
  */
 export async function uploadBlob(client: BlobClient, committee: Committee, blob: ReservedBlob): Promise<BlobApproval[]> {
-  const [approvals, origins] = [new Approvals(blob.id, committee), client.replicas.order()];
+  const approvals = new Approvals(blob.id, committee);
+  const origins = client.replicas.order();
   let fullDisks = 0;
   for (const origin of origins) {
     try {

@@ -54,7 +54,10 @@ export class QueryClient {
     describe: Describe = ({ message }) => message,
   ) {
     this.#describe = describe;
-    [this.#replicas, this.#committee, this.#freshness, this.#onLie] = [replicas, committee, freshness, onLie];
+    this.#replicas = replicas;
+    this.#committee = committee;
+    this.#freshness = freshness;
+    this.#onLie = onLie;
   }
 
   /** The freshness mark: responses to new queries must be from this block or a later one. */

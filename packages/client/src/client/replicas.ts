@@ -59,8 +59,10 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 /** Reads a response body. Stops and returns `null` once it exceeds `MAX_ANSWER_BYTES`. */
 async function textOf({ body }: Response): Promise<string | null> {
-  const [reader, decoder] = [body?.getReader(), new TextDecoder()];
-  let [text, length] = ['', 0];
+  const reader = body?.getReader();
+  const decoder = new TextDecoder();
+  let text = '';
+  let length = 0;
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
     length += part.value.length;
     if (length > MAX_ANSWER_BYTES) {
@@ -111,7 +113,8 @@ async function ask(fetching: Fetch, url: string, init: RequestInit, timeoutMs: n
 export function originsIn(cluster: Json): Origin[] {
   const members = field(cluster, 'members');
   return (Array.isArray(members) ? members : []).flatMap((member) => {
-    const [id, url] = [field(member, 'id'), field(member, 'http')];
+    const id = field(member, 'id');
+    const url = field(member, 'http');
     return typeof id === 'bigint' && typeof url === 'string' && /^https?:\/\/[\w.:[\]-]+(\/|$)/.test(url)
       ? [{ id: Number(id), url: url.replace(/\/$/, '') }]
       : [];
@@ -155,7 +158,8 @@ export function reachableFrom(here: string, origins: readonly Origin[]): Origin[
  */
 export function otherLoopback(here: string, own: string): string | null {
   try {
-    const [from, to] = [new URL(here), new URL(own)];
+    const from = new URL(here);
+    const to = new URL(own);
     const isSame = [from, to].every((url) => LOOPBACK.includes(url.hostname)) && from.port === to.port;
     if (!isSame || from.protocol !== to.protocol || from.hostname === to.hostname) {
       return null;
@@ -251,11 +255,13 @@ export class Replicas {
     return new Promise((resolve, reject) => {
       const errors: unknown[] = [];
       const waited = new Set<Origin>();
-      let [asked, isDone] = [0, false];
+      let asked = 0;
+      let isDone = false;
       let timer: ReturnType<typeof setTimeout> | undefined;
       const askNext = () => {
         clearTimeout(timer);
-        const [origin, earlier] = [from[asked], from.slice(0, asked)];
+        const origin = from[asked];
+        const earlier = from.slice(0, asked);
         if (isDone || origin === undefined) {
           if (errors.length >= from.length) {
             reject(new AggregateError(errors));

@@ -14,12 +14,14 @@ export async function continueFrom(stored: Json, reported: Json, here: string): 
   if (field(reported, 'committee') === field(stored, 'committee')) {
     return stored;
   }
-  const [known, later] = [await verifyCommitteeChain(stored), await verifyCommitteeChain(reported)];
+  const known = await verifyCommitteeChain(stored);
+  const later = await verifyCommitteeChain(reported);
   if (!areEqual(known.cluster, later.cluster) || latestCommitteeOf(known, [later]) !== later) {
     throw new Error('it belongs to a different set of machines');
   }
   // Addresses are unsigned, so the reporting replica must not be able to hide the known members.
-  const [storedOrigins, reportedOrigins] = [originsIn(stored), originsIn(reported)];
+  const storedOrigins = originsIn(stored);
+  const reportedOrigins = originsIn(reported);
   const reportedMembers = field(reported, 'members');
   const members = later.members.map((_, id) => {
     const before = placeIn(known, later, id);

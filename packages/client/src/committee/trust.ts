@@ -32,7 +32,9 @@ export class Trust {
   #refreshing: Promise<Described[]> | null = null;
 
   constructor(replicas: Replicas, trusted: Committee) {
-    [this.replicas, this.#current, this.committee] = [replicas, cell(trusted), { ...trusted }];
+    this.replicas = replicas;
+    this.#current = cell(trusted);
+    this.committee = { ...trusted };
     for (const name of Object.keys(trusted) as (keyof Committee)[]) {
       Object.defineProperty(this.committee, name, { get: () => this.#current.value[name] });
     }

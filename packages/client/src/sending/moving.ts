@@ -66,7 +66,8 @@ export function rewriteOutbox(
   rewrite: (command: Uint8Array) => Uint8Array | null,
 ): Promise<void> {
   return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
-    const [outbox, device] = [store('outbox'), toHex(publicKey)];
+    const outbox = store('outbox');
+    const device = toHex(publicKey);
     const ownRows = async <T>(prefix: string) => (await rowsOf<T>(prefix, outbox, wait)).filter((row) => row.device === device);
     const replace = (key: IDBValidKey, value: OutboxEntry | QueuedMessage | null) =>
       value === null ? outbox.delete(key) : outbox.put(value, key);

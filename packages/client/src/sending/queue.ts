@@ -51,7 +51,9 @@ export class SendQueue<S extends Submission> {
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(outbox: Outbox, options: SenderOptions<S>, post: Post<S>) {
-    [this.#outbox, this.#options, this.#post] = [outbox, options, post];
+    this.#outbox = outbox;
+    this.#options = options;
+    this.#post = post;
     this.isBatching = 'signBatch' in (options.queue ?? {});
   }
 
@@ -125,7 +127,9 @@ export class SendQueue<S extends Submission> {
       return false;
     }
     const lane = await this.#outbox.putBack(Number(request.nonce));
-    [sending.nonce.value, sending.request, sending.isHandedOver.value] = [null, null, false];
+    sending.nonce.value = null;
+    sending.request = null;
+    sending.isHandedOver.value = false;
     // The letter may come from another tab, so make sure that `goOn` knows its lane.
     this.#roundOf(lane ?? this.#options.queue.place(sending.submission.payload)?.lane ?? '');
     return true;
@@ -199,8 +203,10 @@ export class SendQueue<S extends Submission> {
   /** Advances a lane's queue by one step. Returns true if another step can follow immediately. */
   async #step(lane: string): Promise<boolean> {
     const now = await this.#inTurn(() => this.#follow(lane));
-    const [letters, { queue }] = [now.waiting.filter((one) => one.room === lane && one.refusal === undefined), this.#options];
-    const [letter, sent] = [letters[0], this.isBatching ? this.#beforeBatch(now, lane) : inFlight(now, lane)];
+    const letters = now.waiting.filter((one) => one.room === lane && one.refusal === undefined);
+    const { queue } = this.#options;
+    const letter = letters[0];
+    const sent = this.isBatching ? this.#beforeBatch(now, lane) : inFlight(now, lane);
     if (sent.length > 0 && !(await this.#takeUp(sent))) {
       return true;
     } else if (letter === undefined || queue === undefined || !sent.every((one) => mayFollow(letter, one, now))) {

@@ -46,7 +46,9 @@ export class Sender<S extends Submission> {
 
   constructor(client: CoreClient, options: SenderOptions<S>) {
     const { key = client.key, previousCluster } = options;
-    [this.#client, this.#options, this.#key] = [client, options, key];
+    this.#client = client;
+    this.#options = options;
+    this.#key = key;
     const outboxIn = (cluster: string) => new Outbox(`${cluster}/${toHex(key.publicKey)}`);
     this.#outbox = outboxIn(toHex(client.committee.cluster));
     this.#before = previousCluster ? outboxIn(previousCluster) : null;
@@ -122,7 +124,9 @@ export class Sender<S extends Submission> {
       const known = this.#waiting.value.find((one) => one.letter === letter?.id);
       if (isLeft(nonce) && (known?.request ?? null) === null) {
         const sending = known ?? this.#show(this.#options.restore(letter?.payload ?? payload), letter?.id);
-        [sending.nonce.value, sending.request, sending.isHandedOver.value] = [nonce, request, stage === 'handed-over'];
+        sending.nonce.value = nonce;
+        sending.request = request;
+        sending.isHandedOver.value = stage === 'handed-over';
         void this.#submitNow(sending);
       }
     }
@@ -153,7 +157,8 @@ export class Sender<S extends Submission> {
 
   /** Sends a command until its outcome is proven. Outside the queue, `author` also signs it. */
   send(submission: S, author: Signer | null = null): S {
-    const [sending, { payload }] = [this.#show(submission), submission];
+    const sending = this.#show(submission);
+    const { payload } = submission;
     if (this.#queue.take(sending)) {
       return submission;
     }
@@ -271,7 +276,8 @@ export class Sender<S extends Submission> {
       this.#endCancelling(sending);
       const { bytes, digest } = request;
       if (await this.#outbox.storeSigned([{ nonce, reservedAtMs: Date.now(), bytes, digest, payload }])) {
-        [sending.nonce.value, sending.request] = [nonce, request];
+        sending.nonce.value = nonce;
+        sending.request = request;
         return nonce;
       }
     }
@@ -301,7 +307,9 @@ export class Sender<S extends Submission> {
   }
 
   async #submitNow(sending: Delivery<S>): Promise<void> {
-    const [{ request }, { closed }, { retryMs, isLost, onError, onProgress }] = [sending, this.#client, this.#options];
+    const { request } = sending;
+    const { closed } = this.#client;
+    const { retryMs, isLost, onError, onProgress } = this.#options;
     if (request === null || sending.isAsking || !sending.isOpen || closed.aborted) {
       return;
     }
@@ -324,7 +332,8 @@ export class Sender<S extends Submission> {
     } catch (error) {
       onError?.(error);
     }
-    [sending.isAsking, sending.askedAtMs] = [false, Date.now()];
+    sending.isAsking = false;
+    sending.askedAtMs = Date.now();
     if (isDone) {
       // A command that has returned to the queue may already have its next request.
       [sending, ...this.#parked.splice(0)].forEach((one) => this.#waiting.value.includes(one) && void this.#submitNow(one));

@@ -67,7 +67,8 @@ export class Database<Store extends string> {
   readonly #memory: Map<Store, Table>;
 
   constructor(name: string, stores: readonly Store[]) {
-    [this.#name, this.#stores] = [name, stores];
+    this.#name = name;
+    this.#stores = stores;
     this.#memory = new Map(stores.map((store) => [store, new MemoryTable() as unknown as Table]));
   }
 

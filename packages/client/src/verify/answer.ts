@@ -29,15 +29,21 @@ export function signedDigest(query: Uint8Array, answer: Uint8Array, { replica, s
  * shape.
  */
 export async function checkAnswer(json: Json, query: Uint8Array, committee: Committee): Promise<SignedAnswer> {
-  const [text, signatures] = [field(json, 'answer'), field(json, 'signatures')];
+  const text = field(json, 'answer');
+  const signatures = field(json, 'signatures');
   const bytes = typeof text === 'string' ? fromHex(text) : null;
   if (bytes === null || !Array.isArray(signatures)) {
     return { bytes: new Uint8Array(), id: new Uint8Array(), signers: [] };
   }
-  const [asked, id, signers] = [digest(query), digest(bytes), [] as Signer[]];
+  const asked = digest(query);
+  const id = digest(bytes);
+  const signers = [] as Signer[];
   for (const one of signatures.slice(0, committee.n)) {
-    const [replica, sequence, hex] = [count(field(one, 'replica')), count(field(one, 'sequence')), field(one, 'signature')];
-    const [member, signature] = [committee.members[replica ?? -1], typeof hex === 'string' ? fromHex(hex) : null];
+    const replica = count(field(one, 'replica'));
+    const sequence = count(field(one, 'sequence'));
+    const hex = field(one, 'signature');
+    const member = committee.members[replica ?? -1];
+    const signature = typeof hex === 'string' ? fromHex(hex) : null;
     const isNew = signers.every((other) => other.replica !== replica);
     if (replica !== null && sequence !== null && member !== undefined && signature !== null && isNew) {
       const signed = signingBytes(committee.replicaDomain, Kind.Answer, signedDigest(asked, id, { replica, sequence }));

@@ -30,7 +30,8 @@ export function attestationBytes({ clientDomain }: Committee, text: string): Uin
  */
 export async function attestedIn(response: Json, kind: string, committee: Committee): Promise<Attested[]> {
   const check = async (one: Json): Promise<Attested[]> => {
-    const [key, text] = [bytesIn(field(one, 'key')), textIn(field(one, 'text'))];
+    const key = bytesIn(field(one, 'key'));
+    const text = textIn(field(one, 'text'));
     const facts = parseJson(text);
     const isSigned = await isValid(key, attestationBytes(committee, text), bytesIn(field(one, 'signature')));
     return isSigned && field(facts, 'kind') === kind ? [{ key: toHex(key), facts }] : [];

@@ -18,7 +18,8 @@ const MAX_HEADERS = 256;
  */
 export async function checkBlock(proof: BlockProof, committee: Committee, max = MAX_HEADERS): Promise<Header> {
   const { headers, commits } = proof;
-  const [first, last] = [headers[0], headers[headers.length - 1]];
+  const first = headers[0];
+  const last = headers[headers.length - 1];
   if (first === undefined || last === undefined || headers.length > max) {
     throw new ReceiptError(`a proof has between 1 and ${max} headers`);
   }
@@ -27,7 +28,8 @@ export async function checkBlock(proof: BlockProof, committee: Committee, max = 
   }
   const ids = headers.map(headerId);
   headers.forEach((header, at) => {
-    const [before, parent] = [headers[at - 1], ids[at - 1]];
+    const before = headers[at - 1];
+    const parent = ids[at - 1];
     const follows =
       before === undefined ||
       parent === undefined ||

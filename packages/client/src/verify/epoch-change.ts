@@ -42,7 +42,10 @@ export function readEpochChangeProof(bytes: Uint8Array): BlockProof {
   try {
     const reader = new Reader(bytes);
     const headers = reader.list(MAX_HEADERS, readHeader);
-    const [phase, view, sequence, id] = [reader.u8(), reader.u64(), reader.u64(), reader.fixed(32)];
+    const phase = reader.u8();
+    const view = reader.u64();
+    const sequence = reader.u64();
+    const id = reader.fixed(32);
     const commits = reader.list(MAX_MEMBERS, readSigned);
     reader.end();
     const last = headers.at(-1);
@@ -61,9 +64,12 @@ export function readEpochChangeProof(bytes: Uint8Array): BlockProof {
 async function checkChange({ control, timeUs }: Header, committee: Committee): Promise<Change> {
   const reader = new Reader(control ?? new Uint8Array(1));
   need(reader.u8() === CHANGE_OF_MEMBERS, 'the block contains no membership change');
-  const [mode, expiresUs, leave] = [reader.u8(), reader.u64(), reader.list(MAX_MEMBERS, () => reader.u16())];
+  const mode = reader.u8();
+  const expiresUs = reader.u64();
+  const leave = reader.list(MAX_MEMBERS, () => reader.u16());
   const joining = reader.list(MAX_MEMBERS, readMember);
-  const [approvals, consents] = [reader.list(MAX_MEMBERS, readSigned), reader.list(MAX_MEMBERS, () => reader.fixed(64))];
+  const approvals = reader.list(MAX_MEMBERS, readSigned);
+  const consents = reader.list(MAX_MEMBERS, () => reader.fixed(64));
   reader.end();
   need(timeUs <= expiresUs, 'the block is later than its change allows');
   const written = new Writer().u8(mode).u64(expiresUs);
@@ -139,7 +145,8 @@ async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
     finalBlock.sequence > (ended.past.at(-1)?.sequence ?? 0n),
     'the epoch’s final block does not come after that of the previous epoch',
   );
-  const [id, signers] = [headerId(finalBlock), proof.commits.map(({ replica }) => replica)];
+  const id = headerId(finalBlock);
+  const signers = proof.commits.map(({ replica }) => replica);
   const next = committeeAfter(ended, await checkChange(finalBlock, ended), id);
   return {
     ...next,

@@ -75,7 +75,8 @@ export async function checkEvidence(proof: string, committee: Committee): Promis
       return { kind: 'unchecked' };
     }
     const read = () => (number === TWO_HEADERS ? readSignedHeader(reader) : readSignedVote(reader));
-    const [one, two] = [read(), read()];
+    const one = read();
+    const two = read();
     reader.end();
     return await compare(one, two, committee);
   } catch (error) {

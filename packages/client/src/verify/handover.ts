@@ -42,7 +42,9 @@ export function readHandover(bytes: Uint8Array): Handover {
   const committee = bytes.slice(0, reader.position);
   const checkpoint = reader.fixed(CHECKPOINT_BYTES);
   reader.list(MAX_MEMBERS, signed);
-  const [sequence, timeUs, successorKey] = [reader.u64(), reader.u64(), reader.fixed(32)];
+  const sequence = reader.u64();
+  const timeUs = reader.u64();
+  const successorKey = reader.fixed(32);
   const approvals = reader.list(MAX_MEMBERS, signed);
   reader.fixed(SALT_BYTES);
   const record = bytes.slice(0, reader.position);
@@ -78,7 +80,8 @@ export function clustersBefore(handovers: readonly Uint8Array[], committee: Uint
   let next = committee;
   try {
     for (const handover of handovers.map(readHandover)) {
-      const [ended, cluster] = [decodeCommittee(handover.committee), clusters.at(-1)];
+      const ended = decodeCommittee(handover.committee);
+      const cluster = clusters.at(-1);
       const isFirstCommittee = cluster !== undefined && areEqual(ended.digest, cluster) && !areEqual(ended.bytes, next);
       if (!isFirstCommittee && !isSuccessor(handover, next)) {
         break;

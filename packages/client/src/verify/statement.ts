@@ -45,7 +45,8 @@ const members = (reader: Reader) => reader.list(MAX_MEMBERS, () => reader.u16())
 function read(reader: Reader): Statement {
   const head = { replica: reader.u16(), challenge: toHex(reader.fixed(16)), timeUs: number(reader), executed: number(reader) };
   const locked = number(reader);
-  const [committed, view] = [number(reader), number(reader)];
+  const committed = number(reader);
+  const view = number(reader);
   const voting = { mayVote: reader.bool(), isSittingOut: reader.bool(), isRepairing: reader.bool() };
   reader.bool(); // Skip the flag that reports a stalled disk.
   return {

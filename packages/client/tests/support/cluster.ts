@@ -47,7 +47,8 @@ function levels(leaves: Uint8Array[]): Uint8Array[][] {
   for (let level = leaves; level.length > 1; found.push(level)) {
     const next: Uint8Array[] = [];
     for (let at = 0; at < level.length; at += 2) {
-      const [left, right] = [level[at] as Uint8Array, level[at + 1]];
+      const left = level[at] as Uint8Array;
+      const right = level[at + 1];
       next.push(right === undefined ? left : node(left, right));
     }
     level = next;

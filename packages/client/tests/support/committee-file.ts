@@ -10,7 +10,8 @@ export function committeeBytes(text: string): { bytes: Uint8Array; cluster: stri
   const all = (key: string) => [...text.matchAll(new RegExp(`^${key} = "?([^"\\n]*)"?$`, 'gm'))].map((match) => match[1] ?? '');
   const first = (key: string) => all(key)[0] ?? '';
   const keys = (name: string) => all(name).map((digits) => fromHex(digits.toLowerCase()) ?? new Uint8Array());
-  const [consensus, links] = [keys('consensus_key'), keys('link_key')];
+  const consensus = keys('consensus_key');
+  const links = keys('link_key');
   const bytes = new Writer()
     .fixed(keys('genesis_salt')[0] ?? new Uint8Array(), 32)
     .u64(BigInt(first('epoch')))

@@ -127,7 +127,8 @@ fn changed(
     edit: Edit,
     older: Option<Message>,
 ) -> Message {
-    let (mut message, mut older) = (message.clone(), older);
+    let mut message = message.clone();
+    let mut older = older;
     let members = context.others().count() as u64 + 1;
     let rng = &mut context.rng;
     visit(&mut message, &mut |name, slot| {
@@ -159,7 +160,9 @@ fn signed_again(context: &LiarContext, message: Message, field: &str) -> Message
             if !field.starts_with("vote.") {
                 // Update the vote to match the header, or the receiver would reject both without
                 // examining them.
-                let (view, sequence, id) = (body.view, body.sequence, body.id());
+                let view = body.view;
+                let sequence = body.sequence;
+                let id = body.id();
                 m.prepare.body = Vote { view, sequence, id, ..m.prepare.body };
             }
             m.header = context.sign(m.header.body);

@@ -38,7 +38,8 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         Sequence(1),
         Some(b"held".to_vec()),
     ));
-    let (id, root) = (block.header.body.id(), Digest([8; 32]));
+    let id = block.header.body.id();
+    let root = Digest([8; 32]);
     let with = |count: u32, results: Vec<u8>| [encode(&(id, &block, root, count)), results].concat();
     // A full result (tag 4), 32 repetitions of it (tag 0), and one with another author (tag 1).
     let compact = [&encode(&(34u32, 4u8))[..], &result, &[0; 32], &[1], &[2; 32]].concat();

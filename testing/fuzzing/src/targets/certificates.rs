@@ -24,7 +24,8 @@ fn is_quorum(signers: impl Iterator<Item = ReplicaId>, quorum: Quorum) -> bool {
 pub(crate) fn run(input: &[u8]) {
     let Some((choice, bytes)) = choice(input, 6) else { return };
     KEYRING.with(|keyring| {
-        let (quorum, verifier) = (keyring.quorum(), samples::scheme(0));
+        let quorum = keyring.quorum();
+        let verifier = samples::scheme(0);
         match choice {
             0 => {
                 let Some(found) = read::<Certificate>(bytes) else { return };

@@ -8,7 +8,9 @@ use outvote_types::{Committee, Mode, View, encode};
 
 pub(crate) fn run(input: &[u8]) {
     let Some(committee) = read::<Committee>(input) else { return };
-    let (_, _, _) = (committee.cluster_id(), committee.genesis_id(), committee.parts());
+    let _ = committee.cluster_id();
+    let _ = committee.genesis_id();
+    let _ = committee.parts();
     let leader = committee.leader(View(u64::MAX));
     assert!(leader.is_none_or(|id| id.index() < committee.members.len()));
     if check_committee(&committee).is_ok() {

@@ -94,7 +94,9 @@ fn key() -> LinkKey {
 /// Checks that a replica yields to a duplicate process only on a statement signed with its own key,
 /// whatever a peer claims.
 fn introduced(stream: &mut ScriptedStream<'_>, ours: &ClusterIdentity) {
-    let (key, own, peer) = (key(), Instance::new(5, [5; 16]), Mutex::new(KnownProcesses::default()));
+    let key = key();
+    let own = Instance::new(5, [5; 16]);
+    let peer = Mutex::new(KnownProcesses::default());
     let peer_key = LinkKey::new(KeyPair::from_seed([2; 32])).public_key();
     let introduction = InstanceExchange { key: &key, cluster: ours, own, peer_key: &peer_key, peer: &peer };
     if let Ok(ExchangeOutcome::WeAreYounger { older }) = now(introduction.make(stream)) {
@@ -114,7 +116,8 @@ fn greeting(class: Class) -> Vec<u8> {
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let mut all = vec![vec![2, 1], vec![2, 2], vec![3, 4], chosen(2, [vec![3], vec![7; 72]].concat())];
     // A younger process, an older one without a valid proof, and an older one with a valid proof.
-    let (older, younger) = ([vec![0; 7], vec![4; 17]].concat(), [vec![0; 7], vec![6; 17]].concat());
+    let older = [vec![0; 7], vec![4; 17]].concat();
+    let younger = [vec![0; 7], vec![6; 17]].concat();
     let proof = OURS.with(|ours| {
         DuplicateProof::sign(&key(), &ours.cluster, Instance::new(4, [4; 16]), Instance::new(5, [5; 16]))
             .signature

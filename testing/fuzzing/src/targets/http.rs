@@ -74,7 +74,9 @@ fn answers(harness: &Harness, input: &[u8]) -> Vec<u8> {
         let (ours, theirs) = tokio::io::duplex(1 << 16);
         let mut caller = Caller { stream: ours, unsent: input, received: Vec::new() };
         let mut serving = pin!(harness.side.serve(theirs));
-        let (mut quiet, mut has_hung_up, mut is_over) = (0, false, false);
+        let mut quiet = 0;
+        let mut has_hung_up = false;
+        let mut is_over = false;
         std::future::poll_fn(|context| {
             context.waker().wake_by_ref();
             is_over = is_over || serving.as_mut().poll(context).is_ready();
@@ -90,7 +92,8 @@ fn answers(harness: &Harness, input: &[u8]) -> Vec<u8> {
                     return Poll::Ready(());
                 }
                 let _ = Pin::new(&mut caller.stream).poll_shutdown(context);
-                (quiet, has_hung_up) = (0, true);
+                quiet = 0;
+                has_hung_up = true;
             }
             Poll::Pending
         })

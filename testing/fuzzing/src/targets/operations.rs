@@ -42,7 +42,8 @@ pub(super) fn chat_operations() -> Vec<Vec<u8>> {
 /// Sample chat queries.
 pub(super) fn chat_queries() -> Vec<Vec<u8>> {
     let room = || String::from("lobby");
-    let (before, after) = (Some(u64::MAX), Some(0));
+    let before = Some(u64::MAX);
+    let after = Some(0);
     let queries = [
         ChatQuestion::Rooms { as_key: Some(ADA), after: Some("a".into()), limit: 3 },
         ChatQuestion::Members { room: room(), reader: Some(ADA), after: None, limit: 0 },
@@ -54,7 +55,8 @@ pub(super) fn chat_queries() -> Vec<Vec<u8>> {
 
 /// Sample key-value operations.
 pub(super) fn kv_operations() -> Vec<Vec<u8>> {
-    let (key, value) = (b"key".to_vec(), b"value".to_vec());
+    let key = b"key".to_vec();
+    let value = b"value".to_vec();
     let operations = [
         KvOperation::Put { key: key.clone(), value: value.clone() },
         KvOperation::Cas { key: key.clone(), expected: Some(value), value: None },

@@ -25,7 +25,8 @@ pub(crate) fn run(input: &[u8]) {
         }
         2 => {
             let Some(header) = read::<Header>(bytes) else { return };
-            let (_, _) = (header.block_bytes(), header.requests());
+            let _ = header.block_bytes();
+            let _ = header.requests();
         }
         _ => {
             let Some(block) = read::<Block>(bytes) else { return };

@@ -61,7 +61,8 @@ pub(crate) fn run(input: &[u8]) {
 
 fn check(file: &[u8]) {
     let Ok(reader) = SnapshotReader::open(file) else { return };
-    let (root, origin) = (reader.head().record.checkpoint.state_root, reader.head().record.origin);
+    let root = reader.head().record.checkpoint.state_root;
+    let origin = reader.head().record.origin;
     let mut backend = MemoryBackend::new();
     if import_state(reader, &mut backend, (GENESIS, origin), |_| {}).is_err() {
         return;

@@ -42,7 +42,8 @@ fn block(sequence: u64, parent: Digest) -> Block {
         samples::bounded_list(vec![Request { body: body.into(), signature: Signature::default() }]);
     let batch = Hashed::new(Batch { requests, ..(*samples::batch()).clone() });
     let mut header = samples::header().body;
-    (header.sequence, header.parent) = (Sequence(sequence), parent);
+    header.sequence = Sequence(sequence);
+    header.parent = parent;
     header.batches = samples::bounded_list(vec![batch.reference()]);
     header.payload_root = merkle::root(&batch.payload_leaves());
     Block { header: Signed::new(header, Signature::default()), batches: samples::bounded_list(vec![batch]) }
@@ -63,7 +64,8 @@ fn source() -> Option<Source> {
         executor.execute(&block).ok()?;
     }
     let state = executor.snapshots().last()?;
-    let (sequence, state_root) = (state.sequence(), state.state_root());
+    let sequence = state.sequence();
+    let state_root = state.state_root();
     let votes = BoundedVec::truncated((0..3).map(|at| (ReplicaId(at), Signature::default())).collect());
     let certificate = CheckpointCertificate { sequence, id: parent, state_root, votes };
     executor.on_stable(&certificate);
@@ -98,7 +100,8 @@ pub(crate) fn run(input: &[u8]) {
     let Some((seed, script)) = input.split_first_chunk::<8>() else { return };
     SOURCE.with(|source| {
         let Some(source) = source else { return };
-        let (mut how, mut random) = (script.iter().copied(), Random::new(u64::from_le_bytes(*seed)));
+        let mut how = script.iter().copied();
+        let mut random = Random::new(u64::from_le_bytes(*seed));
         let (Some(mut executor), Ok(quorum)) = (open(&MemoryBackend::new()), committee().quorum()) else {
             return;
         };

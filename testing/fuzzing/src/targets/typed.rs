@@ -108,7 +108,8 @@ fn decode_two_keys<K: Key + Ord + Debug>(input: &[u8]) {
 }
 
 fn check_order<K: Key + Ord + Debug>(first: &K, second: &K) {
-    let (first_bytes, second_bytes) = (encode_key(first), encode_key(second));
+    let first_bytes = encode_key(first);
+    let second_bytes = encode_key(second);
     assert_eq!(first_bytes.cmp(&second_bytes), first.cmp(second), "{first:?} and {second:?} change order");
     let is_prefix = first_bytes.starts_with(&second_bytes) || second_bytes.starts_with(&first_bytes);
     assert_eq!(is_prefix, first == second, "the encodings of {first:?} and {second:?} overlap");

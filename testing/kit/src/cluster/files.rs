@@ -84,7 +84,8 @@ impl ClusterFiles {
     #[must_use]
     pub fn disk_mib(&self, id: usize) -> (f64, f64) {
         let data = self.home(id).join("data");
-        let (log, all) = (bytes(&data.join("log")), bytes(&data));
+        let log = bytes(&data.join("log"));
+        let all = bytes(&data);
         let mib = |bytes: u64| bytes as f64 / (1 << 20) as f64;
         (mib(log), mib(all.saturating_sub(log)))
     }

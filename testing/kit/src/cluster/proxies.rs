@@ -30,7 +30,8 @@ impl Proxies {
         let parsed = |address: &String| address.parse().map_err(io::Error::other);
         let targets = file.addresses.iter().map(parsed).collect::<io::Result<Vec<SocketAddr>>>()?;
         let n = targets.len();
-        let (mut links, mut clients) = (BTreeMap::new(), Vec::new());
+        let mut links = BTreeMap::new();
+        let mut clients = Vec::new();
         for (to, target) in targets.iter().enumerate() {
             for from in 0..to {
                 let seed = seed ^ ((from as u64) << 32 | (to as u64) << 16);

@@ -185,8 +185,8 @@ impl Cluster {
         let Some(watcher) = &self.watcher else {
             return Err(ClusterError::Unhealthy("is not watched".into()));
         };
-        let (replica, until) =
-            (ReplicaId(u16::try_from(id).unwrap_or(u16::MAX)), Instant::now() + NEEDED_REPORT_TIMEOUT);
+        let replica = ReplicaId(u16::try_from(id).unwrap_or(u16::MAX));
+        let until = Instant::now() + NEEDED_REPORT_TIMEOUT;
         loop {
             match watcher.set_behaviour(replica, behaviour).await {
                 Ok(()) => return Ok(()),

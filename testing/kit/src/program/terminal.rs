@@ -60,8 +60,10 @@ impl Terminal {
             .env("TERM", "xterm-256color")
             .envs(environment.iter().copied());
         let (pty, child) = pty::spawn(&command, size);
-        let (pty, child) = (Arc::new(pty), KillOnDrop(child));
-        let (reader, sink) = (Arc::clone(&pty), Arc::clone(&seen));
+        let pty = Arc::new(pty);
+        let child = KillOnDrop(child);
+        let reader = Arc::clone(&pty);
+        let sink = Arc::clone(&seen);
         thread::spawn(move || {
             let mut bytes = [0; 4096];
             // It ends with an error once nobody holds the other side.

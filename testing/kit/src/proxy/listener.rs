@@ -72,7 +72,8 @@ async fn accept(listener: TcpListener, shared: Arc<Shared>, stop: watch::Receive
         let counters = &shared.counters;
         counters.accepted.fetch_add(1, Ordering::Relaxed);
         counters.open.fetch_add(1, Ordering::Relaxed);
-        let (shared, stop) = (Arc::clone(&shared), stop.clone());
+        let shared = Arc::clone(&shared);
+        let stop = stop.clone();
         // Mix the values, so that adjacent seeds and connection numbers give unrelated random
         // streams.
         let seed =
@@ -110,7 +111,8 @@ async fn join(
         // Send small writes immediately.
         socket.set_nodelay(true)?;
     }
-    let ((near_reader, near_writer), (far_reader, far_writer)) = (near.split(), far.split());
+    let (near_reader, near_writer) = near.split();
+    let (far_reader, far_writer) = far.split();
     let forward = Relay::new(shared, Direction::Forward, seed).run(near_reader, far_writer);
     let back = Relay::new(shared, Direction::Back, !seed).run(far_reader, near_writer);
     tokio::select! {

@@ -104,7 +104,8 @@ impl<'a> Relay<'a> {
                 read = reader.read(&mut buffer), if reads => match read {
                     // The peer's close is discarded, like its data.
                     Ok(0) | Err(_) if conditions.flow == Flow::Discarded => {
-                        (is_over, self.has_discarded) = (true, true);
+                        is_over = true;
+                        self.has_discarded = true;
                     }
                     Ok(0) => is_over = true,
                     Ok(count) => self.take(&buffer[..count], &conditions),

@@ -104,7 +104,8 @@ async fn a_delay_applies_to_each_direction() {
 async fn random_delays_preserve_the_order_of_bytes() {
     let fixture = Fixture::new().await;
     let (mut near, mut far) = fixture.connect().await;
-    let (least, most) = (Duration::from_micros(10), Duration::from_millis(20));
+    let least = Duration::from_micros(10);
+    let most = Duration::from_millis(20);
     fixture.control.set_both(Conditions::with_delay(Delay::HeavyTail { least, shape: 1.1, most }));
     let bytes = content(20_000);
     for piece in bytes.chunks(100) {
@@ -225,8 +226,8 @@ async fn bytes_can_be_sent_singly_or_in_bursts() {
 #[tokio::test]
 async fn a_bounded_rate_is_shared_by_all_connections() {
     let fixture = Fixture::new().await;
-    let ((mut near, mut far), (mut other_near, mut other_far)) =
-        (fixture.connect().await, fixture.connect().await);
+    let (mut near, mut far) = fixture.connect().await;
+    let (mut other_near, mut other_far) = fixture.connect().await;
     fixture
         .control
         .set(Direction::Forward, Conditions { bytes_per_second: Some(50_000), ..Conditions::default() });
@@ -258,7 +259,8 @@ async fn flipped_bits_are_counted_and_no_byte_is_lost() {
 // Faults: F-N21
 #[tokio::test]
 async fn another_target_takes_over_with_a_reset() {
-    let (fixture, other) = (Fixture::new().await, TcpListener::bind(loopback()).await.unwrap());
+    let fixture = Fixture::new().await;
+    let other = TcpListener::bind(loopback()).await.unwrap();
     let (mut near, _far) = fixture.connect().await;
     fixture.control.retarget(other.local_addr().unwrap());
     is_reset(&mut near).await;

@@ -6,7 +6,8 @@ use std::time::Duration;
 // Faults: F-N03
 #[test]
 fn a_heavy_tail_stays_between_its_bounds_and_is_mostly_near_the_lower_one() {
-    let (least, most) = (Duration::from_millis(1), Duration::from_millis(100));
+    let least = Duration::from_millis(1);
+    let most = Duration::from_millis(100);
     let mut random = Random::new(7);
     let mut all: Vec<Duration> =
         (0..10_000).map(|_| random.delay(Delay::HeavyTail { least, shape: 1.2, most })).collect();

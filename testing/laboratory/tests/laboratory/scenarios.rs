@@ -10,7 +10,9 @@ fn twins_scenarios_can_be_run_in_parts_and_replayed() {
     let part = |from, count, jobs| {
         stage.json(&["twins", "--rounds", "2", "--from", from, "--count", count, "--jobs", jobs])
     };
-    let (all, first, second) = (part("0", "10000", "1"), part("0", "100", "2"), part("100", "10000", "2"));
+    let all = part("0", "10000", "1");
+    let first = part("0", "100", "2");
+    let second = part("100", "10000", "2");
     assert_eq!(
         (&all["scenarios"], &all["violations"], &all["stalls"]),
         (&all["total"], &0.into(), &0.into())
@@ -35,7 +37,8 @@ fn twins_scenarios_can_be_run_in_parts_and_replayed() {
 fn mutations_are_counted_and_a_seed_can_be_replayed() {
     let stage = Stage::new(PROGRAM);
     let some = |jobs| stage.json(&["mutate", "--count", "40", "--jobs", jobs]);
-    let (first, again) = (some("1"), some("2"));
+    let first = some("1");
+    let again = some("2");
     assert_eq!((&first["runs"], &first["violations"], &first["stalls"]), (&40.into(), &0.into(), &0.into()));
     assert_eq!((&first["mutations"], &first["frames"]), (&again["mutations"], &again["frames"]));
     assert!(first["mutations"]["prepare.vote.view plus one"].as_u64().unwrap() > 0, "{first}");

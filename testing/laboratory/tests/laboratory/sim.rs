@@ -8,7 +8,8 @@ fn the_same_seeds_give_the_same_hash_and_a_seed_can_be_replayed() {
     let stage = Stage::new(PROGRAM);
     let campaign =
         |jobs| stage.json(&["sim", "--seeds", "2", "--first-seed", "1", "--replicas", "4", "--jobs", jobs]);
-    let (first, again) = (campaign("1"), campaign("2"));
+    let first = campaign("1");
+    let again = campaign("2");
     assert_eq!(first["seeds"], 2);
     assert_eq!((first["violations"].as_u64(), first["stalls"].as_u64()), (Some(0), Some(0)));
     assert_eq!(first["trace_hash"], again["trace_hash"]);

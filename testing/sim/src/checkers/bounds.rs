@@ -81,7 +81,8 @@ pub(super) struct BoundsChecker([usize; ROWS.len()]);
 
 impl BoundsChecker {
     pub(super) const fn new(members: usize, tunables: &Tunables) -> Self {
-        let (own_requests, own_request_bytes) = (tunables.pool_requests_max, tunables.pool_bytes_max);
+        let own_requests = tunables.pool_requests_max;
+        let own_request_bytes = tunables.pool_bytes_max;
         Self([
             VIEWS * (SLOTS_AHEAD + SLOTS_BEHIND),
             VIEWS * SLOTS_AHEAD + NEEDS + ONE_BY_ONE,
@@ -118,7 +119,9 @@ impl BoundsChecker {
         let Some(row) = held.iter().zip(&self.0).position(|(size, bound)| size > bound) else {
             return Ok(());
         };
-        let (what, size, bound) = (ROWS[row], held[row], self.0[row]);
+        let what = ROWS[row];
+        let size = held[row];
+        let bound = self.0[row];
         Err(("bounds", format!("{replica} holds {size} of {bound} at most: {what}")))
     }
 }

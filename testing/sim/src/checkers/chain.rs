@@ -95,7 +95,8 @@ impl ChainChecker {
         holders: impl Fn(&Digest) -> usize,
     ) -> CheckResult {
         let header = &block.block.header.body;
-        let (sequence, id) = (header.sequence, id_of(header));
+        let sequence = header.sequence;
+        let id = id_of(header);
         if id != block.id {
             return Err(("agreement", format!("{replica} commits {id:?} under the name {:?}", block.id)));
         }

@@ -77,7 +77,9 @@ impl ClientChecker {
                 return Err(("exactly-once", format!("{key:?} at {} and {before:?}", sequence)));
             }
             let leaf = &operation.leaf;
-            let (request, kind, answer) = (leaf.request, leaf.kind, leaf.answer);
+            let request = leaf.request;
+            let kind = leaf.kind;
+            let answer = leaf.answer;
             self.applied.insert(key, Executed { sequence, request, kind, answer });
             let last = self.last.entry(operation.session).or_default();
             if operation.nonce != last.next() {

@@ -52,7 +52,8 @@ impl LogWriteChecker {
         for record in records {
             let Record::Block(block) = record else { continue };
             let header = &block.header.body;
-            let (slot, id) = ((header.view, header.sequence), id_of(header));
+            let slot = (header.view, header.sequence);
+            let id = id_of(header);
             if header.leader == replica || votes.is_prepared(slot, id) {
                 continue;
             }

@@ -47,8 +47,8 @@ impl MonotonicityChecker {
             }
             _ => return Ok(()),
         }
-        let (committed, (view, lock)) =
-            (*place_of(&mut self.committed, from), *place_of(&mut self.claimed, from));
+        let committed = *place_of(&mut self.committed, from);
+        let (view, lock) = *place_of(&mut self.claimed, from);
         // COMMITs in the same view came after the VIEWCHANGE, so its lock need not cover them.
         if committed.0 < view && lock < committed {
             return Err((
@@ -103,7 +103,8 @@ impl MonotonicityChecker {
         let committed = Some(*place_of(&mut self.committed, replica)).filter(|_| !is_old);
         let is_lower = fields(status.high_rank) < committed.unwrap_or_default().max(lock);
         if status.view < promise.view || is_lower {
-            let (held, voting) = ((status.view, status.high_rank), disk.voting());
+            let held = (status.view, status.high_rank);
+            let voting = disk.voting();
             let required = format!("its promise {promise:?} ({voting:?}) or its COMMIT {committed:?}");
             return Err(("restart", format!("{replica} starts with {held:?} below {required}")));
         }

@@ -41,7 +41,8 @@ impl RaftChecker {
     }
 
     pub(super) fn on_propose(&mut self, header: &Header) -> CheckResult {
-        let (view, leader) = (header.view, header.leader);
+        let view = header.view;
+        let leader = header.leader;
         let process = (leader, self.starts.get(&leader).copied().unwrap_or_default());
         let parent = (Sequence(header.sequence.0.saturating_sub(1)), header.parent);
         let place = (header.sequence, id_of(header));
@@ -69,7 +70,8 @@ impl RaftChecker {
         for record in records {
             let Record::Block(block) = record else { continue };
             let header = &block.header.body;
-            let (slot, id) = ((header.view, header.sequence), id_of(header));
+            let slot = (header.view, header.sequence);
+            let id = id_of(header);
             // Each block names its parent, so two logs that contain it agree on all earlier blocks.
             if *self.logged.entry(slot).or_insert(id) != id {
                 return Err(("logs-match", format!("{replica} has {id:?} at {slot:?}, another one has not")));

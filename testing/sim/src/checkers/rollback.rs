@@ -76,7 +76,9 @@ impl RollbackChecker {
     /// A crash erases the replica's unverified reminders, and its knowledge of its peers' COMMITs.
     pub(super) fn on_crash(&mut self, replica: ReplicaId) {
         if let Some(old) = self.old.get_mut(&replica) {
-            (old.shown, old.since_us, old.is_found_out) = (None, None, false);
+            old.shown = None;
+            old.since_us = None;
+            old.is_found_out = false;
         }
         place_of(&mut self.relied, replica).clear();
         for old in self.old.values_mut() {
@@ -92,8 +94,12 @@ impl RollbackChecker {
             Some((ReplicaId(by), *place))
         });
         let owing = relied.collect();
-        let (view, lease) = (promise.view, promise.lease);
-        let (since_us, has_spoken, shown, is_found_out) = (None, [false; 3], None, false);
+        let view = promise.view;
+        let lease = promise.lease;
+        let since_us = None;
+        let has_spoken = [false; 3];
+        let shown = None;
+        let is_found_out = false;
         let old = OldCopy { since_us, view, lease, lock, has_spoken, shown, is_found_out, owing };
         self.old.insert(replica, old);
     }
@@ -101,7 +107,9 @@ impl RollbackChecker {
     /// Records a restart. The disk now also holds the voting state written since the restore.
     pub(super) fn on_start(&mut self, replica: ReplicaId, disk: &Disk, now_us: u64) {
         if let (Some(old), Some(promise)) = (self.old.get_mut(&replica), disk.promise()) {
-            (old.view, old.lease, old.lock) = (promise.view, promise.lease, fields(promise.high_rank));
+            old.view = promise.view;
+            old.lease = promise.lease;
+            old.lock = fields(promise.high_rank);
             old.has_spoken = [false; 3];
             old.since_us = Some(now_us);
         }

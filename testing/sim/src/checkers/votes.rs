@@ -104,7 +104,8 @@ impl VoteChecker {
 
     /// Whether this replica has proposed the block, and sent a COMMIT for a later one of the view.
     fn has_proposed_and_committed(&self, voter: ReplicaId, certificate: &Certificate) -> bool {
-        let (view, sequence) = (certificate.view, certificate.sequence);
+        let view = certificate.view;
+        let sequence = certificate.sequence;
         let later = self.votes.iter().rev().take_while(|(place, _)| *place > (view, sequence));
         let mut of_view = later.filter(|(place, _)| place.0 == view);
         self.headers.get(&(voter, view, sequence)) == Some(&certificate.id)

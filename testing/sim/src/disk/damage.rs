@@ -102,7 +102,8 @@ impl Disk {
         let drawn = (0..8).map(|_| random.below(all.len() as u64) as usize);
         let first = drawn.max_by_key(|at| all.get(*at).map_or(0, |(_, bytes)| weight(bytes)))?;
         let hit: Vec<&Sector> = all.iter().skip(first).take(count).map(|(sector, _)| sector).collect();
-        let (mut files, how) = (before.clone(), *random.pick(&["flipped", "erased", "unreadable"]));
+        let mut files = before.clone();
+        let how = *random.pick(&["flipped", "erased", "unreadable"]);
         for (file, sector) in &hit {
             let offset = (sector * SECTOR_BYTES) as u64 + random.below(SECTOR_BYTES as u64);
             match how {

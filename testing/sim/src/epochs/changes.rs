@@ -74,7 +74,8 @@ impl Epochs {
     /// # Errors
     /// Fails if the change is invalid for the current committee.
     pub fn approve(&mut self, control: SignedChange) -> Result<Verified<SignedChange>, ChangeError> {
-        let (present, base) = (self.lineage.present(), self.lineage.base());
+        let present = self.lineage.present();
+        let base = self.lineage.base();
         let control = check_signed_change(&*self.homes[0].scheme, present, &base, control)?;
         self.present().checkers.on_approved(control.change.id());
         Ok(control)
@@ -111,15 +112,18 @@ impl Epochs {
 
     /// Creates the next epoch's world, after its proof has been added to the lineage.
     pub(super) fn begin_epoch(&mut self) {
-        let (committee, base) = (self.lineage.present().clone(), self.lineage.base());
+        let committee = self.lineage.present().clone();
+        let base = self.lineage.base();
         let homes: Vec<usize> = committee.members.iter().map(|member| self.home_of(member)).collect();
         let plan = self.plan_for(committee.mode, &homes);
-        let (epoch, memo) = (self.worlds.len(), HashMemo::shared());
+        let epoch = self.worlds.len();
+        let memo = HashMemo::shared();
         let machine = |(id, home): (u16, &usize)| {
             let scheme = self.homes[*home].scheme.clone();
             let mut machine =
                 Machine::with_key(&plan, &committee, base.clone(), ReplicaId(id), scheme, &memo)?;
-            (machine.is_away, machine.committees) = (true, self.lineage.committees());
+            machine.is_away = true;
+            machine.committees = self.lineage.committees();
             Some(machine)
         };
         let machines = (0..).zip(&homes).filter_map(machine).collect();
@@ -137,13 +141,15 @@ impl Epochs {
     /// H1, H9, H11: checks that the epoch starts from a membership change, and has the committee
     /// that the change specifies.
     fn check_committee(&mut self) {
-        let (epoch, base) = (self.epoch(), self.lineage.base());
+        let epoch = self.epoch();
+        let base = self.lineage.base();
         let final_block = self.lineage.proofs().last().and_then(|proof| proof.headers.first());
         let change = final_block
             .filter(|final_block| final_block.id() == base.id)
             .and_then(SignedChange::of)
             .map(|it| it.change);
-        let (before, after) = (&self.worlds[epoch - 1].committee, &self.worlds[epoch].committee);
+        let before = &self.worlds[epoch - 1].committee;
+        let after = &self.worlds[epoch].committee;
         let is_as_said = change.is_some_and(|change| {
             let places = (0..).map(ReplicaId).zip(&before.members);
             let stay = places.filter(|(id, _)| !change.leave.contains(id)).map(|(_, member)| member);
@@ -166,10 +172,13 @@ impl Epochs {
             Plan { trust: mode, ..Plan::quiet(seed, homes.len()) }
         };
         let first = &self.worlds[0].plan;
-        (plan.parameters, plan.real_signatures) = (first.parameters, first.real_signatures);
+        plan.parameters = first.parameters;
+        plan.real_signatures = first.real_signatures;
         plan.forget_after_us = first.forget_after_us;
-        (plan.gives_up_blocks, plan.flush_lasts_blocks) = (first.gives_up_blocks, first.flush_lasts_blocks);
-        (plan.clients, plan.sessions) = (0, 0);
+        plan.gives_up_blocks = first.gives_up_blocks;
+        plan.flush_lasts_blocks = first.flush_lasts_blocks;
+        plan.clients = 0;
+        plan.sessions = 0;
         plan.tunables.delegation_signatures_min = first.tunables.delegation_signatures_min;
         plan.tunables.delegation_slack_us = first.tunables.delegation_slack_us;
         let before = &self.worlds[self.epoch()];

@@ -116,7 +116,8 @@ impl Epochs {
             }
         }
         let lies = self.lies(server) && self.timing.chance(LIE_PPM);
-        let (state, ledger) = (&process.membership.state, self.ledger_status(server, process));
+        let state = &process.membership.state;
+        let ledger = self.ledger_status(server, process);
         match last {
             ToReplica::GetGossip { from } => {
                 let mut news = state.gossip_response(*from, ledger);
@@ -186,9 +187,11 @@ impl Epochs {
     fn falsify_gossip(&mut self, liar: usize, state: &MembershipState, news: &mut GossipResponse) {
         news.executed = Sequence(*self.timing.pick(&[0, news.executed.0, 1 << 40]));
         news.may_vote = self.timing.chance(500_000);
-        let (plan, committee) = (&self.worlds[0].plan, state.lineage.present());
+        let plan = &self.worlds[0].plan;
+        let committee = state.lineage.present();
         let key = |actor| keys::scheme(plan.seed, actor, plan.real_signatures);
-        let (stranger, link_key) = (key(STRANGER), key(STRANGER + 1).public_key());
+        let stranger = key(STRANGER);
+        let link_key = key(STRANGER + 1).public_key();
         let Ok(me) = state.place_of(&*self.homes[liar].scheme) else { return };
         let change = Change {
             mode: committee.mode,
@@ -206,7 +209,8 @@ impl Epochs {
             approvals.push(approve(&*stranger, ReplicaId(committee.members.len() as u16)));
             self.count_event("approval_of_stranger");
         }
-        let (approvals, (withdrawals, consents)) = (BoundedVec::truncated(approvals), Default::default());
+        let approvals = BoundedVec::truncated(approvals);
+        let (withdrawals, consents) = Default::default();
         let forged = PendingChange { change, approvals, withdrawals, consents };
         news.gossip.changes =
             BoundedVec::truncated(news.gossip.changes.iter().cloned().chain([forged]).collect());

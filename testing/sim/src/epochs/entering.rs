@@ -107,7 +107,8 @@ impl Epochs {
         let Some(next) = self.homes[home].lineage.base_of(Epoch(epoch as u64 + 1)) else { return };
         let executor = self.worlds[epoch].machines[place].executor();
         let state = executor.map_or(Sequence(0), outvote_ledger::Executor::restarts_at);
-        let (lineage, key) = (&self.homes[home].lineage, &self.homes[home].member.consensus_key);
+        let lineage = &self.homes[home].lineage;
+        let key = &self.homes[home].member.consensus_key;
         let found = outvote_replica::StartupFacts { state, log: Some(Epoch(epoch as u64)), may_vote: false };
         let enters =
             matches!(entry(lineage.present(), &lineage.base(), key, found), StartupStep::Enter { .. });
@@ -176,7 +177,8 @@ impl Epochs {
 
     pub(super) fn entry_step(&mut self, home: usize, ledger: &mut Option<Ledger<QuerySender>>) -> bool {
         let one = &self.homes[home];
-        let (present, base) = (one.lineage.present(), one.lineage.base());
+        let present = one.lineage.present();
+        let base = one.lineage.base();
         let epoch = present.epoch();
         match entry(present, &base, &one.member.consensus_key, one.found()) {
             StartupStep::Outside => return false,
@@ -184,7 +186,8 @@ impl Epochs {
             StartupStep::LacksProofs => unreachable!("proofs are durable before the log that follows them"),
             StartupStep::Copy => {
                 let Some(store) = self.source_for(home) else { return false };
-                (self.homes[home].store, *ledger) = (store, None);
+                self.homes[home].store = store;
+                *ledger = None;
                 self.count_event("state_copied");
             }
             StartupStep::Enter { promise, .. } => {
@@ -228,9 +231,10 @@ impl Epochs {
     /// H18: returns the durable state of a reachable member that has executed the previous epoch's
     /// final block.
     fn source_for(&mut self, home: usize) -> Option<Store> {
-        let (epoch, base) =
-            (self.homes[home].lineage.proofs().len(), self.homes[home].lineage.base().sequence);
-        let (count, first) = (self.homes.len(), self.random.below(self.homes.len() as u64) as usize);
+        let epoch = self.homes[home].lineage.proofs().len();
+        let base = self.homes[home].lineage.base().sequence;
+        let count = self.homes.len();
+        let first = self.random.below(self.homes.len() as u64) as usize;
         (first..first + count).map(|other| other % count).find_map(|other| {
             let source = &self.homes[other];
             if !self.reaches(home, other) || !source.was_correct_before(epoch) {
@@ -275,8 +279,10 @@ impl Epochs {
             // disk.
             machine.copy_disk();
         }
-        (one.placement, one.ran_in) = (Some((epoch, place)), Some(Epoch(epoch as u64)));
-        (machine.is_away, machine.is_entering) = (false, ledger.is_some());
+        one.placement = Some((epoch, place));
+        one.ran_in = Some(Epoch(epoch as u64));
+        machine.is_away = false;
+        machine.is_entering = ledger.is_some();
         machine.ledger = ledger;
         self.within(epoch, |world| world.restart(ReplicaId(place as u16)));
     }
@@ -299,7 +305,9 @@ impl Epochs {
     pub fn wipe(&mut self, home: usize) {
         self.kill(home, 0);
         let one = &mut self.homes[home];
-        (one.logs, one.store, one.is_wiped) = (Vec::new(), Store::empty(&self.worlds[0].plan), true);
+        one.logs = Vec::new();
+        one.store = Store::empty(&self.worlds[0].plan);
+        one.is_wiped = true;
         if one.lineage.proofs().is_empty() {
             // A starting replica recreates the missing log, without a voting state.
             one.logs.push((Epoch(0), Disk::with(Vec::new())));

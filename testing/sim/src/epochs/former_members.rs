@@ -48,7 +48,8 @@ impl Forger {
 
     /// Ends the last epoch of `lineage` with a final block that replaces a member by a new key.
     fn extend(&mut self, mut lineage: CommitteeChain) -> CommitteeChain {
-        let (committee, key) = (lineage.present().clone(), self.invent_key());
+        let committee = lineage.present().clone();
+        let key = self.invent_key();
         let newcomer = Member { consensus_key: key.public_key(), link_key: self.invent_key().public_key() };
         let change = Change {
             mode: committee.mode,
@@ -72,7 +73,10 @@ impl Forger {
             new_view_digest: None,
             control: control.to_blob(),
         };
-        let (phase, view, sequence, id) = (Phase::Commit, header.view, header.sequence, header.id());
+        let phase = Phase::Commit;
+        let view = header.view;
+        let sequence = header.sequence;
+        let id = header.id();
         let votes = self.sign_as_quorum(&committee, |replica| Vote { phase, view, sequence, id, replica });
         let certificate = Certificate { phase, view, sequence, id, votes: BoundedVec::truncated(votes) };
         let proof = EpochChangeProof { headers: BoundedVec::truncated(vec![header]), certificate };
@@ -82,7 +86,10 @@ impl Forger {
 
     /// Hands `committee` over to a new cluster of the liars.
     fn hand_over(&mut self, committee: &Committee, first: &Committee) -> Chain {
-        let (key, sequence, id, state_root) = (self.invent_key(), Sequence(1), Digest::ZERO, Digest::ZERO);
+        let key = self.invent_key();
+        let sequence = Sequence(1);
+        let id = Digest::ZERO;
+        let state_root = Digest::ZERO;
         let votes =
             self.sign_as_quorum(committee, |replica| CheckpointVote { sequence, id, state_root, replica });
         let mut record = HandoverRecord {
@@ -123,7 +130,8 @@ impl Epochs {
     /// Lets every former committee lie to clients with links from every epoch, and reports a client
     /// that is misled or needlessly kept out. Call this once the members have entered the epoch.
     pub fn join_late(&mut self) {
-        let (plan, real) = (&self.worlds[0].plan, self.lineage.clone());
+        let plan = &self.worlds[0].plan;
+        let real = self.lineage.clone();
         let keys = self.homes.iter().map(|home| home.scheme.clone()).collect();
         let mut forger = Forger { keys, seed: plan.seed, has_real_signatures: plan.real_signatures };
         let homes = real.present().members.iter().map(|member| &self.homes[self.home_of(member)]);
@@ -146,7 +154,8 @@ impl Epochs {
                     self.present().checkers.report("late-client", detail);
                 }
                 for (_, committee) in real.committees() {
-                    let (anchor, name) = (Anchor::of(&committee), forgery.name);
+                    let anchor = Anchor::of(&committee);
+                    let name = forgery.name;
                     let is_replaced = anchor.epoch > Epoch(former as u64);
                     if let Some(problem) = join(&committee, is_replaced, &forgery, &honest) {
                         let detail = format!("{name} of epoch {former}, link of epoch {}", anchor.epoch);
@@ -159,7 +168,8 @@ impl Epochs {
 
     /// Returns the histories that the committee of the epoch `former` can present.
     fn forgeries(&self, forger: &mut Forger, former: usize, honest: usize) -> [Forgery; 5] {
-        let (verifier, first) = (&*self.homes[0].scheme, self.lineage.first());
+        let verifier = &*self.homes[0].scheme;
+        let first = self.lineage.first();
         let proofs = self.lineage.proofs()[..former].iter().cloned();
         let Ok(past) = CommitteeChain::of(verifier, first.clone(), proofs) else {
             unreachable!("it was verified")

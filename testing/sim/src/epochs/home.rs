@@ -52,14 +52,16 @@ impl Store {
 
     /// Returns a copy of the durable data.
     pub(super) fn copy(&self) -> Self {
-        let (applied, installed) = (self.applied.clone(), self.installed.clone());
+        let applied = self.applied.clone();
+        let installed = self.installed.clone();
         Self { backend: self.backend.copy(), applied, installed, ..*self }
     }
 
     pub(super) fn give_to(&self, machine: &mut Machine) {
         machine.backend = self.backend.clone();
         machine.archive = archive_of(&machine.backend);
-        (machine.applied, machine.installed) = (self.applied.clone(), self.installed.clone());
+        machine.applied = self.applied.clone();
+        machine.installed = self.installed.clone();
     }
 }
 
@@ -112,7 +114,8 @@ impl Home {
     /// Creates the directory of a founding member, whose replica is already running.
     pub(super) fn founder(world: &World, place: usize, lineage: &CommitteeChain) -> Self {
         let faulty_from = world.plan.lies(world.machines[place].id).then_some(0);
-        let (placement, ran_in) = (Some((0, place)), Some(Epoch(0)));
+        let placement = Some((0, place));
+        let ran_in = Some(Epoch(0));
         Self { placement, ran_in, faulty_from, logs: Vec::new(), ..Self::new(&world.plan, place, lineage) }
     }
 

@@ -90,7 +90,8 @@ impl Epochs {
 
     /// Creates a membership state from a replica directory's committee files.
     pub(super) fn load_state(&self, home: usize) -> MembershipState {
-        let (one, plan) = (&self.homes[home], &self.worlds[0].plan);
+        let one = &self.homes[home];
+        let plan = &self.worlds[0].plan;
         let verifier = keys::session(plan.seed, home as u64, plan.real_signatures).1;
         let mut state =
             MembershipState::new(Arc::new(one.lineage.clone()), one.node.addresses.clone(), verifier);
@@ -133,7 +134,8 @@ impl Epochs {
                 }
             }
         }
-        let (one, machine) = (&self.homes[home], self.machine(home));
+        let one = &self.homes[home];
+        let machine = self.machine(home);
         let key = one.member.consensus_key;
         // A member's loss of its vote is reported at the first maintenance.
         let (role, may_vote) = if machine.is_some() {
@@ -147,14 +149,16 @@ impl Epochs {
             role,
             may_vote,
         });
-        (process.incarnation, process.stable, process.maintained) =
-            (machine.map(|it| it.incarnation), None, None);
+        process.incarnation = machine.map(|it| it.incarnation);
+        process.stable = None;
+        process.maintained = None;
         if matches!(role, Role::Behind | Role::Newcomer) {
             process.membership.start_copying();
         }
         let world = &self.worlds[one.lineage.proofs().len()];
         let me = world.committee.members.iter().position(|member| *member == one.member);
-        let (me, quorum) = (me.map_or(NOT_A_MEMBER, |place| ReplicaId(place as u16)), world.quorum);
+        let me = me.map_or(NOT_A_MEMBER, |place| ReplicaId(place as u16));
+        let quorum = world.quorum;
         let committees = one.lineage.committees();
         self.with_ledger(home, process, |ledger| ledger.enter(me, quorum, committees));
         true
@@ -164,7 +168,8 @@ impl Epochs {
     /// end of its epoch.
     fn open_state(&mut self, home: usize, process: &mut Process) {
         let one = &self.homes[home];
-        let (world, newest) = (&self.worlds[one.lineage.proofs().len()], one.logs.last());
+        let world = &self.worlds[one.lineage.proofs().len()];
+        let newest = one.logs.last();
         if process.ledger.is_none() {
             process.ledger = world.machines[0].open_ledger(one.store.backend.clone());
             if let Some((ledger, stable)) =
@@ -178,7 +183,8 @@ impl Epochs {
         };
         let logged = newest.and_then(|(epoch, log)| {
             let proof = one.lineage.proofs().get(epoch.0 as usize)?;
-            let (mut id, mut path) = (proof.border()?.id(), Vec::new());
+            let mut id = proof.border()?.id();
+            let mut path = Vec::new();
             while id != ledger.executor().executed_id() {
                 let block = Arc::clone(log.block(&id)?);
                 let certificate = Some(proof.certificate.clone()).filter(|certificate| certificate.id == id);
@@ -188,7 +194,9 @@ impl Epochs {
             }
             Some(path)
         });
-        let (base, now, mut state) = (one.lineage.base(), Instant(self.now_us()), Sequence(0));
+        let base = one.lineage.base();
+        let now = Instant(self.now_us());
+        let mut state = Sequence(0);
         for block in logged.into_iter().flatten().rev() {
             self.with_ledger(home, process, |ledger| {
                 ledger.step(now, ToLedger::Ordered(Arc::new(block)).into())
@@ -308,7 +316,8 @@ impl Epochs {
 
     /// Saves the lineage, and continues in its latest epoch. Returns false if the process dies.
     fn follow(&mut self, home: usize, process: &mut Process) -> bool {
-        let (one, state) = (&mut self.homes[home], &process.membership.state);
+        let one = &mut self.homes[home];
+        let state = &process.membership.state;
         one.lineage.clone_from(&state.lineage);
         one.node.addresses.file(&state.addresses.file_of(state.lineage.present()).0, &[]);
         process.membership.stop_runtime();
@@ -321,7 +330,8 @@ impl Epochs {
 
     /// Performs the node's duties. Returns false if a former member is no longer needed.
     fn maintain(&mut self, home: usize, process: &mut Process) -> bool {
-        let (membership, now_us) = (&process.membership, self.now_us());
+        let membership = &process.membership;
+        let now_us = self.now_us();
         let seen = (membership.state.version(), membership.revision());
         if process
             .maintained
@@ -331,7 +341,8 @@ impl Epochs {
         }
         process.maintained = Some((seen, now_us));
         self.maintain_rejoining(home, process);
-        let (placement, ledger) = (self.homes[home].placement, self.ledger_status(home, process));
+        let placement = self.homes[home].placement;
+        let ledger = self.ledger_status(home, process);
         let membership = &mut process.membership;
         if placement.and_then(|(epoch, place)| self.worlds[epoch].status(place)).is_some_and(|it| it.observer)
         {

@@ -42,7 +42,8 @@ impl Epochs {
         if std::mem::replace(&mut process.checked_version, state.version()) == state.version() {
             return;
         }
-        let (committee, key) = (state.lineage.present(), self.homes[home].member.consensus_key);
+        let committee = state.lineage.present();
+        let key = self.homes[home].member.consensus_key;
         for open in state.open_changes() {
             self.check_approvals(home, committee, &open);
             let has_consented = open.consents.iter().any(|(signer, _)| *signer == key);

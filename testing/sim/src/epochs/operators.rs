@@ -66,7 +66,8 @@ impl Epochs {
     pub fn propose_replacement_by(&mut self, homes: &[usize], place: usize) -> Result<(), ChangeRejection> {
         self.propose((self.lineage.present().mode, vec![place], 1), None)?;
         if let Some(intent) = self.intents.last_mut() {
-            (intent.proposer, intent.approvers) = (homes[0], homes.iter().map(|home| (*home, 0)).collect());
+            intent.proposer = homes[0];
+            intent.approvers = homes.iter().map(|home| (*home, 0)).collect();
         }
         Ok(())
     }
@@ -82,7 +83,8 @@ impl Epochs {
     pub fn approve_latest_by(&mut self, homes: &[usize]) {
         let epoch = self.epoch();
         let Some(intent) = self.intents.last_mut() else { return };
-        (intent.epoch, intent.approvers) = (epoch, homes.iter().map(|home| (*home, 0)).collect());
+        intent.epoch = epoch;
+        intent.approvers = homes.iter().map(|home| (*home, 0)).collect();
         for home in self.homes.iter_mut().filter(|home| intent.proposal.change.come.contains(&home.member)) {
             home.node.is_off = false;
         }
@@ -112,7 +114,9 @@ impl Epochs {
         (mode, leave, come): (Mode, Vec<usize>, usize),
         defect: Option<Defect>,
     ) -> Result<(), ChangeRejection> {
-        let (epoch, first, now_us) = (self.epoch(), self.homes.len(), self.now_us());
+        let epoch = self.epoch();
+        let first = self.homes.len();
+        let now_us = self.now_us();
         for home in first..first + come {
             self.homes.push(Home::new(&self.worlds[0].plan, home, &self.lineage));
             self.install_committee_file(home);
@@ -135,8 +139,8 @@ impl Epochs {
         let members: Vec<usize> = (0..quorum.n()).map(|place| self.home_at(epoch, place)).collect();
         let (honest, faulty): (Vec<usize>, Vec<usize>) =
             members.iter().partition(|home| self.homes[**home].faulty_from.is_none());
-        let (proposer, slowest_us) =
-            (*self.random.pick(&honest), *self.random.pick(&[1, 300_000, 2_000_000]));
+        let proposer = *self.random.pick(&honest);
+        let slowest_us = *self.random.pick(&[1, 300_000, 2_000_000]);
         let mut approvers = vec![(proposer, now_us)];
         for home in members.into_iter().filter(|home| *home != proposer) {
             if !faulty.contains(&home) || self.random.chance(500_000) {
@@ -155,7 +159,8 @@ impl Epochs {
             }
             Some(Defect::Vanishes) | None => {}
         }
-        let (signed, unfit) = (BTreeSet::new(), defect.map(|defect| (first, defect)));
+        let signed = BTreeSet::new();
+        let unfit = defect.map(|defect| (first, defect));
         self.intents.push(Intent { epoch, proposal, proposer, approvers, signed, unfit });
         Ok(())
     }
@@ -168,7 +173,8 @@ impl Epochs {
     /// H2: returns true if the agreed time has passed the latest change's expiry. A wrong clock can
     /// cause that in a single-replica cluster.
     pub(super) fn has_expired(&self) -> bool {
-        let (world, latest) = (&self.worlds[self.epoch()], self.intents.last());
+        let world = &self.worlds[self.epoch()];
+        let latest = self.intents.last();
         let mut times = world.correct().filter_map(|place| world.status(place)).map(|it| it.committed_time);
         latest.is_some_and(|intent| times.any(|time| time > intent.proposal.change.deadline()))
     }
@@ -177,7 +183,8 @@ impl Epochs {
         if !self.turns.is_multiple_of(ACT_EVERY_TURNS) {
             return;
         }
-        let (epoch, now) = (self.epoch(), Instant(self.now_us()));
+        let epoch = self.epoch();
+        let now = Instant(self.now_us());
         let mut intents = std::mem::take(&mut self.intents);
         for intent in intents.iter_mut().filter(|intent| intent.epoch == epoch) {
             if let Some((home, Defect::Vanishes)) = intent.unfit
@@ -219,10 +226,12 @@ impl Epochs {
     /// Checks the new committee, and switches off the machines of the changes that lost.
     pub(super) fn end_proposals(&mut self) {
         self.check_new_members();
-        let (present, former_keys) = (self.lineage.present(), self.lineage.base().former_keys);
+        let present = self.lineage.present();
+        let former_keys = self.lineage.base().former_keys;
         for home in &mut self.homes {
             if !present.members.contains(&home.member) && !former_keys.contains(&home.member.consensus_key) {
-                (home.node.is_off, home.node.process) = (true, None);
+                home.node.is_off = true;
+                home.node.process = None;
             }
         }
     }

@@ -70,7 +70,8 @@ impl Epochs {
     }
 
     pub(super) fn maintain_rejoining(&mut self, home: usize, process: &mut Process) {
-        let (state, one) = (&mut process.membership.state, &self.homes[home]);
+        let state = &mut process.membership.state;
+        let one = &self.homes[home];
         if let Some(&(_, old)) = self.rejoining.restored.iter().find(|(new, _)| *new == home) {
             state.request_rejoining(&self.local_node(home), &*self.homes[old].scheme);
             let own = state.open_changes().filter(|open| open.change.come[..] == [one.member]);

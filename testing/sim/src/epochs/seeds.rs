@@ -62,7 +62,8 @@ impl Epochs {
     /// Generates a change that H4 allows, and that keeps the number of faulty members tolerable.
     fn draw_change(&mut self) -> (Mode, Vec<usize>, usize) {
         let epoch = self.epoch();
-        let (quorum, present) = (self.worlds[epoch].quorum, self.worlds[epoch].committee.mode);
+        let quorum = self.worlds[epoch].quorum;
+        let present = self.worlds[epoch].committee.mode;
         loop {
             let mode = if self.random.chance(400_000) { present.other() } else { present };
             let mut leave: Vec<usize> = (0..self.random.below(quorum.changes_at_once() as u64 + 1))

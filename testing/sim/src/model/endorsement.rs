@@ -44,7 +44,8 @@ pub fn reachable(quorum: Quorum, liars: usize, rule: Rule) -> BTreeSet<State> {
         Rule::OnlyLiars => liars + own >= quorum.f(),
         Rule::AnyBlock => liars + own + other >= quorum.overlap(),
     };
-    let (mut seen, mut open) = (BTreeSet::new(), vec![State::default()]);
+    let mut seen = BTreeSet::new();
+    let mut open = vec![State::default()];
     while let Some(state) = open.pop() {
         let State { verified, relied, deceived } = state;
         let valid = verified + relied;

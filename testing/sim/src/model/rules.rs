@@ -193,10 +193,8 @@ impl Context<'_> {
         let correct = self.configuration.correct();
         for block in self.blocks_of(view - 1) {
             let bit = 1 << (block - 1);
-            let (prepared, committed) = (
-                self.prepared >> block & 1 == 1,
-                self.state.exists(block) && self.state.is_committed(self.configuration, block),
-            );
+            let prepared = self.prepared >> block & 1 == 1;
+            let committed = self.state.exists(block) && self.state.is_committed(self.configuration, block);
             for replica in &mut next.replicas[..correct] {
                 replica.prepared = if prepared { replica.prepared | bit } else { replica.prepared & !bit };
                 replica.committed =

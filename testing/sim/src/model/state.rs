@@ -63,7 +63,9 @@ impl Configuration {
     ) -> Result<Self, outvote_types::QuorumError> {
         let quorum = Quorum::of(mode, n)?;
         let byzantine = quorum.f();
-        let (fast_forward, restarts, order) = (true, true, Order::ByView);
+        let fast_forward = true;
+        let restarts = true;
+        let order = Order::ByView;
         Ok(Self { quorum, byzantine, views, blocks_per_view, fast_forward, restarts, order, mutant: None })
     }
 
@@ -206,7 +208,8 @@ impl Local {
             }
         };
         let set = |bits: u8| {
-            let (low, high) = (bits >> (a - 1) & 1, bits >> (b - 1) & 1);
+            let low = bits >> (a - 1) & 1;
+            let high = bits >> (b - 1) & 1;
             bits & !(1 << (a - 1)) & !(1 << (b - 1)) | low << (b - 1) | high << (a - 1)
         };
         if let Position::Normal(block) = self.position {
@@ -293,7 +296,8 @@ impl State {
         let mut variants = [*self; 8];
         let mut count = 1;
         for view in 0..configuration.views {
-            let (a, b) = (configuration.first_of(view), configuration.first_of(view) + 1);
+            let a = configuration.first_of(view);
+            let b = configuration.first_of(view) + 1;
             let twins = self.exists(b) && self.parents[a as usize - 1] == self.parents[b as usize - 1];
             // With three blocks a view only the first two are exchanged: a smaller symmetry, never
             // a wrong one.

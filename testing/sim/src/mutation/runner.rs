@@ -57,7 +57,8 @@ impl MutationScenario {
             percent: *random.pick(&[3, 10, 30, 60]),
             to_some: random.chance(500_000),
         };
-        let (rounds, kinds) = (random.between(2, 8), random.number());
+        let rounds = random.between(2, 8);
+        let kinds = random.number();
         let isolated = random.chance(300_000).then(|| random.below(replicas as u64) as usize);
         Self { seed, replicas, liars, mutator_settings, rounds, isolated, kinds }
     }

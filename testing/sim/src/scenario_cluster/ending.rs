@@ -38,7 +38,8 @@ impl ScenarioCluster<'_> {
     /// timeout.
     pub(crate) fn end(mut self, patience_us: u64, ask: impl FnOnce(&mut Self)) -> FinalState {
         self.log("REPAIRED");
-        let (mended_us, height) = (self.world.now_us, self.height());
+        let mended_us = self.world.now_us;
+        let height = self.height();
         if self.has_no_violation() {
             self.heal_links();
             self.deliver_dropped();
@@ -53,7 +54,8 @@ impl ScenarioCluster<'_> {
             None if self.is_done(height) => None,
             None => Some((String::from("stall"), describe(&self.world, "work is left"))),
         };
-        let (blocks, world) = (self.height().0, self.world);
+        let blocks = self.height().0;
+        let world = self.world;
         FinalState {
             failure,
             blocks,

@@ -67,7 +67,8 @@ impl<'k> ScenarioCluster<'k> {
 
     /// Reorders messages randomly, using this seed.
     pub fn shuffle(&mut self, seed: u64) {
-        (self.world.links.conditions, self.world.random) = (SHUFFLING, Random::new(seed));
+        self.world.links.conditions = SHUFFLING;
+        self.world.random = Random::new(seed);
     }
 
     /// Makes later partitions hold messages instead of dropping them, so that they can arrive late.

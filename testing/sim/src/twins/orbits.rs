@@ -204,7 +204,9 @@ impl Orbits {
     /// Returns `None` if the index is out of range.
     #[must_use]
     pub fn word(&self, rounds: u32, number: u64) -> Option<Vec<u32>> {
-        let (mut free, mut rest, mut word) = (self.all(), number, Vec::new());
+        let mut free = self.all();
+        let mut rest = number;
+        let mut word = Vec::new();
         for left in (0..rounds).rev() {
             let next = (0..self.letters.len() as u32)
                 .filter(|letter| self.is_first(&free, *letter))

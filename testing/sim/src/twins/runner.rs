@@ -140,7 +140,8 @@ impl<'k> ScenarioRunner<'k> {
 
     /// Both instances keep running. Together they are one liar, which the cluster tolerates.
     fn end(self, result: &mut ScenarioResult) {
-        (result.committed, result.views) = (self.cluster.height().0, self.view.0);
+        result.committed = self.cluster.height().0;
+        result.views = self.view.0;
         // R4: clients without a result eventually ask all replicas. One more client submits a new
         // request.
         result.end = self.cluster.end(TIMEOUT_US, |cluster| {

@@ -87,8 +87,8 @@ fn round(
         round.prepares_to = Some(one | more);
     }
     while round.deaf.len() < 6 && profile.knows(random, 3, OFTEN) {
-        let (from, to) =
-            (random.below(instance_count as u64) as u8, random.below(instance_count as u64) as u8);
+        let from = random.below(instance_count as u64) as u8;
+        let to = random.below(instance_count as u64) as u8;
         if from != to {
             round.deaf.push((from, to));
         }

@@ -100,7 +100,8 @@ pub(crate) fn timers_fire_in_the_final_block() -> Verdict {
     reach(&mut epochs, "all enter", |it| it.has_entered(1))?;
     let ledger = epochs.worlds[1].machines[1].ledger.as_ref().ok_or("the member runs")?;
     let Ok(Answer::Done(fired)) = ledger.executor().query(b"fired") else { return Err("no answer".into()) };
-    let (fired, last) = (String::from_utf8_lossy(&fired), epochs.lineage().base().sequence.0.to_string());
+    let fired = String::from_utf8_lossy(&fired);
+    let last = epochs.lineage().base().sequence.0.to_string();
     require(&epochs, fired.lines().count() == 20, "each timer fires once")?;
     let is_in_final_block = |line: &str| line.split(' ').nth(2) == Some(&last);
     require(&epochs, fired.lines().any(is_in_final_block), "a timer fires in the final block")

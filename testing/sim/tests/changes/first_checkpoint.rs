@@ -21,7 +21,8 @@ fn cluster_with_a_laggard(replicas: usize) -> Result<Epochs, String> {
     let liars = vec![(LIAR, Behaviour::Honest)];
     let mut plan = Plan { clients: 1, window: 1, liars, ..Plan::with_checkpoints(7, replicas, 64) };
     // A checkpoint is due every few blocks because of their size.
-    (plan.parameters.checkpoint_bytes, plan.flush_blocks) = (1_000, 1);
+    plan.parameters.checkpoint_bytes = 1_000;
+    plan.flush_blocks = 1;
     let mut epochs = Epochs::with_quiet_nodes(plan);
     commit(&mut epochs, 3)?;
     epochs.kill(LAGGARD, FOR_GOOD_US);
@@ -34,7 +35,8 @@ fn cluster_with_a_laggard(replicas: usize) -> Result<Epochs, String> {
 /// Removes the last member. The change is handed to the replicas directly, without the conditions
 /// of H6. In the new epoch, the liar sends no CHECKPOINT votes or certificates to its peers.
 fn remove_a_member(epochs: &mut Epochs) -> Verdict {
-    let (epoch, leaver) = (epochs.epoch(), epochs.present().machines.len() - 1);
+    let epoch = epochs.epoch();
+    let leaver = epochs.present().machines.len() - 1;
     // The liar learns of the change late, so that it enters the epoch after its links are filtered.
     for kind in [Kind::Commit, Kind::Certificate] {
         epochs.present().rule(None, Some(LIAR.index()), Some(kind), RuleEffect::Drop);

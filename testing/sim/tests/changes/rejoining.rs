@@ -21,7 +21,8 @@ fn cluster(trust: Mode, replicas: usize, liar: Option<Behaviour>) -> Result<Epoc
 
 /// Waits until only approvals are missing, and checks that no member gives one by itself.
 fn nobody_approves(epochs: &mut Epochs) -> Verdict {
-    let (epoch, before) = (epochs.epoch(), epochs.automatic_approvals());
+    let epoch = epochs.epoch();
+    let before = epochs.automatic_approvals();
     reach(epochs, "the new machine consents", |it| it.knows_a_consent(WITNESS))?;
     let has_approved = epochs.run_until(30 * SECOND, |it| it.automatic_approvals() > before);
     require(epochs, !has_approved && epochs.epoch() == epoch, "nobody approves")

@@ -315,7 +315,9 @@ pub(crate) fn false_proofs_are_brought() -> Verdict {
     // The first of the three signatures is blank, or from the new member, or valid but for the
     // wrong phase.
     for (phase, first) in [(Phase::Commit, None), (Phase::Commit, Some(4)), (Phase::Prepare, Some(0))] {
-        let (view, sequence, id) = (final_block.view, final_block.sequence, final_block.id());
+        let view = final_block.view;
+        let sequence = final_block.sequence;
+        let id = final_block.id();
         let vote = |(replica, home): (u16, Option<usize>)| {
             let vote = Vote { phase, view, sequence, id, replica: ReplicaId(replica) };
             (vote.replica, home.map_or_else(Signature::default, |home| epochs.sign(home, 0, vote).signature))

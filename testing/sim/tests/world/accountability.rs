@@ -33,7 +33,8 @@ fn sign<B: outvote_types::Signable>(by: u16, body: B) -> outvote_types::Signed<B
 
 fn certificate(phase: Phase, view: u64, sequence: u64, block: u8, voters: &[u16]) -> Certificate {
     let id = Digest::of(&[block]);
-    let (view, sequence) = (View(view), Sequence(sequence));
+    let view = View(view);
+    let sequence = Sequence(sequence);
     let vote = |by: &u16| {
         let replica = ReplicaId(*by);
         (replica, sign(*by, Vote { phase, view, sequence, id, replica }).signature)

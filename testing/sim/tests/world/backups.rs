@@ -13,7 +13,8 @@ fn a_backup_from_any_moment_restores_the_committed_history() {
     let mut restored = BTreeMap::new();
     for seed in 0..SEEDS {
         let (trust, replicas) = cluster_mode_for_seed(seed, None, Some(4));
-        let (mut world, mut random) = (World::new(Plan::among(trust, seed, replicas)), Random::new(seed));
+        let mut world = World::new(Plan::among(trust, seed, replicas));
+        let mut random = Random::new(seed);
         let pause_us = (world.plan.heal_us - world.now_us) / BACKUPS_PER_SEED;
         for _ in 0..BACKUPS_PER_SEED {
             world.run_for(random.below(pause_us));

@@ -113,7 +113,8 @@ fn certificates_are_restored_from_the_log_with_their_blocks() {
     // Lists the blocks that can be fetched with their own certificate.
     let certified = |world: &World| -> Vec<u64> {
         let has_own = |at: &u64| {
-            let (first, last) = (Sequence(*at), Sequence(*at));
+            let first = Sequence(*at);
+            let last = Sequence(*at);
             let fetch = Fetch::Range { first, last, replica: id(3) };
             matches!(world.machines[1].serve(&fetch), Some(Data::Range { certificate, .. }) if certificate.sequence.0 == *at)
         };
@@ -135,7 +136,8 @@ fn a_slow_database_is_not_polled_in_a_busy_loop() {
     plan.flush_lasts_blocks = u32::MAX;
     let mut world = with(plan);
     commits(&mut world, 30);
-    let (end, mut steps) = (world.now_us + SECOND, 0);
+    let end = world.now_us + SECOND;
+    let mut steps = 0;
     while world.now_us < end {
         world.step();
         steps += 1;
@@ -208,7 +210,8 @@ fn checkpoints_triggered_by_size_agree_across_restarts_and_transfers() {
     converges(&mut world);
     world.run_for(5 * SECOND);
     for index in 0..4 {
-        let (stable, executed) = (status(&world, index).stable, status(&world, index).executed);
+        let stable = status(&world, index).stable;
+        let executed = status(&world, index).executed;
         assert!(stable.0 + 10 > executed.0, "replica {index}: {stable:?} of {executed:?}");
     }
 }

@@ -57,7 +57,9 @@ fn cost_of_a_block(replicas: usize, disk_us: u64) -> Cost {
     let client = world.add_client(0);
     world.run_for(30 * HOP_US);
     *signatures.lock().unwrap() = Signatures::default();
-    let (begun_us, frames, height) = (world.now_us, world.frames, world.checkers.height());
+    let begun_us = world.now_us;
+    let frames = world.frames;
+    let height = world.checkers.height();
     let request = world.clients[client].sign(1, b"operation");
     world.checkers.on_signed(&request);
     world.clients[client].track(request.clone(), begun_us);
@@ -86,7 +88,8 @@ fn a_block_commits_after_three_message_delays_and_one_sync() {
 #[test]
 fn a_block_takes_as_many_messages_and_signatures_as_the_formula_says() {
     for n in SIZES {
-        let (cost, quorum) = (cost_of_a_block(n, 0), 2 * (n - 1) / 3 + 1);
+        let cost = cost_of_a_block(n, 0);
+        let quorum = 2 * (n - 1) / 3 + 1;
         assert_eq!(cost.frames, 2 * n * (n - 1), "{cost:?}");
         assert_eq!(cost.made, 2 * n + 1, "{cost:?}");
         // Each replica verifies the header and q - 1 votes per phase, except that the leader skips

@@ -46,7 +46,8 @@ fn the_followers_share_the_work_equally() {
 fn a_full_pipeline_misses_no_endorsement() {
     for (replicas, others) in [(4, 2), (7, 4)] {
         let mut plan = plan(replicas);
-        (plan.tunables.batch_count_max, plan.tunables.batch_growth) = (1, 1);
+        plan.tunables.batch_count_max = 1;
+        plan.tunables.batch_growth = 1;
         let mut writer = Writer::warmed_up(World::new(plan));
         let before = writer.world.total(|counters| counters.signatures_endorsed);
         for _ in 0..8 {
@@ -140,7 +141,8 @@ fn seeds_with_delegation_pass() {
     let delegating: Vec<Run> =
         runs.filter(|run| run.plan().tunables.delegation_signatures_min.is_some()).collect();
     assert_eq!(delegating.len(), 18);
-    let (mut endorsed, mut missed) = (0, 0);
+    let mut endorsed = 0;
+    let mut missed = 0;
     for run in delegating {
         let outcome = run.simulate(false);
         assert_eq!(outcome.failure(), None, "seed {}", run.seed);

@@ -147,7 +147,8 @@ fn any_part_of_a_write_may_have_arrived_when_power_fails() {
 #[test]
 fn a_state_commit_in_progress_survives_every_second_power_failure() {
     let mut plan = Plan::quiet(12, 4);
-    (plan.flush_blocks, plan.flush_lasts_blocks) = (1, u32::MAX);
+    plan.flush_blocks = 1;
+    plan.flush_lasts_blocks = u32::MAX;
     let mut world = with(plan);
     let mut found = Vec::new();
     for _ in 0..3 {

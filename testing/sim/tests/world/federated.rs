@@ -63,7 +63,8 @@ fn only_the_leader_sends_prepare_votes() {
 #[test]
 fn a_laggard_fetches_a_state_and_has_no_gap() {
     let mut plan = Plan::with_checkpoints(11, 3, 8);
-    (plan.trust, plan.flush_blocks) = (Trust::Federated, 1);
+    plan.trust = Trust::Federated;
+    plan.flush_blocks = 1;
     let mut world = with(plan);
     commits(&mut world, 3);
     crash(&mut world, 2);

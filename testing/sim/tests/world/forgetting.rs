@@ -29,7 +29,8 @@ fn forgetting_costs_one_checkpoint_and_then_adds_no_more_blocks_even_after_resta
         (0..replicas).for_each(|index| crash(&mut world, index));
         (0..replicas).for_each(|index| restart(&mut world, index));
         world.run_for(10 * SECOND);
-        let (height, rounds) = (world.checkers.height(), world.faults["history_forgotten"]);
+        let height = world.checkers.height();
+        let rounds = world.faults["history_forgotten"];
         world.run_for(2 * AGE);
         assert_eq!((world.checkers.height(), world.faults["history_forgotten"]), (height, rounds));
         assert!(height < 16, "{height}");

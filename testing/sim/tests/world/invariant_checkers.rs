@@ -76,8 +76,9 @@ fn says(checkers: &mut Checkers, by: usize, message: &Message) {
 #[test]
 fn logging_a_liars_blocks_without_voting_for_them_is_detected() {
     let written = |block: &Block| vec![Record::Block(Arc::new(block.clone()))];
-    let (first, second, next) =
-        (block(0, 1, Digest::ZERO, 1), block(0, 1, Digest::ZERO, 2), block(1, 1, Digest::ZERO, 1));
+    let first = block(0, 1, Digest::ZERO, 1);
+    let second = block(0, 1, Digest::ZERO, 2);
+    let next = block(1, 1, Digest::ZERO, 1);
     let mut checkers = new_checkers();
     checkers.on_write(id(0), &written(&first));
     checkers.on_write(id(0), &written(&first));
@@ -90,7 +91,8 @@ fn logging_a_liars_blocks_without_voting_for_them_is_detected() {
     let mut checkers = new_checkers();
     for block in [&first, &second, &next] {
         let by = if block == &second { 2 } else { 1 };
-        let (vote, header) = (vote(Phase::Prepare, by, block), block.header.clone());
+        let vote = vote(Phase::Prepare, by, block);
+        let header = block.header.clone();
         says(&mut checkers, by, &Message::Prepare(Box::new(Prepare { vote, header })));
         checkers.on_write(id(0), &written(block));
     }
@@ -129,20 +131,24 @@ fn violations_of_raft_safety_properties_are_detected() {
         block(0, header.sequence.0 + 1, header.id(), time)
     };
     let first = block(0, 1, Digest::ZERO, 1);
-    let (second, other) = (child(&first, 2), child(&first, 3));
+    let second = child(&first, 2);
+    let other = child(&first, 3);
     let proposes = |checkers: &mut Checkers, block: &Block| {
-        let (header, prepare) = (block.header.clone(), vote(Phase::Prepare, 3, block));
+        let header = block.header.clone();
+        let prepare = vote(Phase::Prepare, 3, block);
         let propose = Propose { header, prepare, batches: BoundedVec::default() };
         says(checkers, 3, &Message::Propose(Box::new(propose)));
     };
     let committed = |block: &Block| {
         let Header { view, sequence, .. } = block.header.body;
-        let (phase, id) = (Phase::Commit, block.header.body.id());
+        let phase = Phase::Commit;
+        let id = block.header.body.id();
         let certificate = Certificate { phase, view, sequence, id, votes: BoundedVec::default() };
         OrderedBlock { id, block: Arc::new(block.clone()), certificate: Some(certificate) }
     };
     let is_seen = |name: &str, breaks: &dyn Fn(&mut Checkers)| {
-        let (genesis, liars) = (Digest::ZERO, BTreeSet::new());
+        let genesis = Digest::ZERO;
+        let liars = BTreeSet::new();
         let mut checkers = Checkers::new(Mode::Federated, 4, genesis, liars, &Tunables::default());
         [&first, &second].into_iter().for_each(|block| proposes(&mut checkers, block));
         assert_eq!(names(&checkers), [] as [&str; 0]);
@@ -190,7 +196,8 @@ fn a_vote_that_was_counted_but_never_cast_is_detected() {
         for by in [1, 2] {
             says(&mut checkers, by, &Message::Commit(vote(Phase::Commit, by, &first)));
         }
-        let (block, proof) = (Arc::new(first.clone()), Some(certificate.clone()));
+        let block = Arc::new(first.clone());
+        let proof = Some(certificate.clone());
         checkers.on_commit(id(0), &OrderedBlock { id: id_of_block, block, certificate: proof }, |_| 4);
         assert_eq!(names(&checkers), vec!["certificate"; expected]);
     }
@@ -239,7 +246,8 @@ fn world_of(payload: &[u8]) -> World {
 /// extend is reported.
 #[test]
 fn a_state_that_differs_between_two_checkpoints_is_detected() {
-    let (mut world, mut other) = (world_of(b"this"), world_of(b"that"));
+    let mut world = world_of(b"this");
+    let mut other = world_of(b"that");
     world.compare_states();
     has_no_violation(&world);
     assert_eq!(status(&world, 2).executed, status(&other, 2).executed);

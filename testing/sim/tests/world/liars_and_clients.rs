@@ -134,7 +134,8 @@ fn conflicting_requests_with_one_nonce_and_extreme_nonces_cause_no_suspicion() {
     assert_eq!(world.checkers.committed_operations(), 2);
     assert_ne!(first.digest(), other.digest());
     for index in 0..4 {
-        let (x, y) = (leaves_of(&world, index, first.digest()), leaves_of(&world, index, other.digest()));
+        let x = leaves_of(&world, index, first.digest());
+        let y = leaves_of(&world, index, other.digest());
         let applied =
             |leaves: &[ResultKind]| leaves.iter().filter(|kind| **kind == ResultKind::Applied).count();
         assert_eq!(applied(&x) + applied(&y), 1, "{x:?} and {y:?}");
@@ -241,9 +242,11 @@ fn the_log_continues_when_all_clocks_step_back() {
 /// The same seed gives the same trace, with and without its text.
 #[test]
 fn the_same_seed_gives_the_same_trace() {
-    let (first, second) = (outvote_sim::run(7, 4, false), outvote_sim::run(7, 4, false));
+    let first = outvote_sim::run(7, 4, false);
+    let second = outvote_sim::run(7, 4, false);
     assert_eq!(first.trace_hash, second.trace_hash);
-    let (a, b) = (outvote_sim::replay(7, Some(4)), outvote_sim::replay(7, Some(4)));
+    let a = outvote_sim::replay(7, Some(4));
+    let b = outvote_sim::replay(7, Some(4));
     assert_eq!(a.trace, b.trace);
     assert_eq!(a.trace_hash, first.trace_hash);
     assert!(a.trace.is_some_and(|text| text.lines().count() > 1_000));
@@ -259,7 +262,8 @@ fn the_trace_hash_covers_every_detail() {
         trace.finish().0
     };
     let bytes: Vec<u8> = (0..77).collect();
-    let (one, two) = ((5, 1, "this", &bytes[..]), (5, 2, "that", &bytes[..9]));
+    let one = (5, 1, "this", &bytes[..]);
+    let two = (5, 2, "that", &bytes[..9]);
     let mut hashes = vec![hash(&[]), hash(&[one]), hash(&[one, one]), hash(&[one, two]), hash(&[two, one])];
     hashes.push(hash(&[(5, 2, "this", &bytes[..]), (5, 1, "that", &bytes[..9])]));
     hashes.extend([hash(&[(6, 1, "this", &bytes[..])]), hash(&[(5, 1, "thus", &bytes[..])])]);

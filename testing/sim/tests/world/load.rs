@@ -48,7 +48,8 @@ fn overload_and_a_step_in_load_cause_no_leader_change() {
 #[ignore = "slow"]
 fn ten_times_the_pool_capacity_causes_no_leader_change() {
     let mut plan = Plan::quiet(38, 4);
-    (plan.window, plan.think_us) = (1, 10_000);
+    plan.window = 1;
+    plan.think_us = 10_000;
     plan.tunables.pool_requests_max = 50;
     let mut world = with(plan);
     // Each request is first sent to two replicas.
@@ -56,7 +57,8 @@ fn ten_times_the_pool_capacity_causes_no_leader_change() {
         world.add_client(u64::MAX / 2);
     }
     world.run_for(SECOND);
-    let (refused, committed) = (world.busy.values().sum::<u64>(), world.checkers.committed_operations());
+    let refused = world.busy.values().sum::<u64>();
+    let committed = world.checkers.committed_operations();
     world.run_for(2 * SECOND);
     let refused = world.busy.values().sum::<u64>() - refused;
     let committed = world.checkers.committed_operations() - committed;
@@ -102,7 +104,8 @@ fn a_censor_is_caught_while_others_are_served() {
 #[test]
 fn two_and_a_half_thousand_rotating_clients_cause_no_leader_change() {
     let mut plan = Plan::quiet(44, 4);
-    (plan.window, plan.think_us) = (1, 50_000);
+    plan.window = 1;
+    plan.think_us = 50_000;
     let mut world = with(plan);
     for _ in 0..2_500 {
         world.add_client(3);
@@ -149,8 +152,11 @@ fn a_liar_that_votes_instantly_causes_no_leader_change() {
     for (delay_us, disk_us) in [(1_000, 500), (30_000, 500), (5_000, 20_000)] {
         let mut plan = Plan::quiet(44, 4);
         plan.liars = vec![(id(3), Behaviour::Honest)];
-        (plan.window, plan.think_us, plan.disk_us) = (8, 10_000, disk_us);
-        (plan.network.delay_min_us, plan.network.delay_max_us) = (delay_us / 2, delay_us);
+        plan.window = 8;
+        plan.think_us = 10_000;
+        plan.disk_us = disk_us;
+        plan.network.delay_min_us = delay_us / 2;
+        plan.network.delay_max_us = delay_us;
         let mut world = with(plan);
         world.machines[3].adversary.lie(Box::new(InstantVoter::default()));
         for _ in 0..20 {
@@ -173,7 +179,8 @@ fn a_leader_whose_every_other_proposal_is_late_is_replaced() {
     for clients in [4, 40] {
         let mut plan = Plan::quiet(16, 4);
         plan.liars = vec![(id(0), Behaviour::Smart)];
-        (plan.window, plan.think_us) = (1, 5_000);
+        plan.window = 1;
+        plan.think_us = 5_000;
         let mut world = with(plan);
         for _ in 0..clients {
             world.add_client(u64::MAX / 2);
@@ -203,14 +210,16 @@ fn a_late_leader_is_replaced_only_if_it_stays_late_or_orders_few_requests() {
 fn links_that_all_slow_down_at_once_cause_no_leader_change() {
     for offset_ms in [50, 300, 550, 800] {
         let mut plan = Plan::quiet(20, 4);
-        (plan.window, plan.think_us) = (1, 80_000);
+        plan.window = 1;
+        plan.think_us = 80_000;
         let mut world = with(plan);
         for _ in 0..12 {
             world.add_client(u64::MAX / 2);
         }
         world.run_for(3 * SECOND + offset_ms * 1_000);
         let before = world.checkers.committed_operations();
-        (world.links.conditions.delay_min_us, world.links.conditions.delay_max_us) = (60_000, 80_000);
+        world.links.conditions.delay_min_us = 60_000;
+        world.links.conditions.delay_max_us = 80_000;
         world.run_for(4 * SECOND);
         assert!(world.checkers.committed_operations() > before + 100, "work went on");
         has_no_violation(&world);
@@ -226,9 +235,12 @@ fn links_that_all_slow_down_at_once_cause_no_leader_change() {
 fn an_overloaded_leader_is_not_replaced_if_its_backlog_exceeds_a_view_timeout() {
     for batch in [4, 5, 20] {
         let mut plan = Plan::quiet(38, 4);
-        (plan.window, plan.think_us, plan.disk_us) = (1, 1_000, 10_000);
+        plan.window = 1;
+        plan.think_us = 1_000;
+        plan.disk_us = 10_000;
         plan.tunables.pool_requests_max = 64;
-        (plan.tunables.batch_count_max, plan.tunables.batch_growth) = (batch, 1);
+        plan.tunables.batch_count_max = batch;
+        plan.tunables.batch_growth = 1;
         plan.tunables.in_flight_max = 2;
         let mut world = with(plan);
         for _ in 0..600 {
@@ -251,9 +263,13 @@ fn an_overloaded_leader_is_not_replaced_if_its_backlog_exceeds_a_view_timeout() 
 fn a_censor_is_caught_behind_clients_that_fill_the_pools() {
     let mut plan = Plan::quiet(44, 4);
     plan.liars = vec![(id(0), Behaviour::Honest)];
-    (plan.window, plan.think_us, plan.disk_us) = (1, 1_000, 10_000);
+    plan.window = 1;
+    plan.think_us = 1_000;
+    plan.disk_us = 10_000;
     plan.tunables.pool_requests_max = 64;
-    (plan.tunables.batch_count_max, plan.tunables.batch_growth, plan.tunables.in_flight_max) = (20, 1, 2);
+    plan.tunables.batch_count_max = 20;
+    plan.tunables.batch_growth = 1;
+    plan.tunables.in_flight_max = 2;
     let mut world = with(plan);
     // Use the production client, which retries soon after "busy" (R4). With only a few tries,
     // seconds apart, none might get into the pools of the three replicas that must suspect the

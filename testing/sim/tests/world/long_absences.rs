@@ -17,7 +17,8 @@ const MISSED: u64 = 110;
 fn a_replica_falls_back_to_blocks_when_a_liar_withholds_the_state() {
     let mut plan = Plan::with_checkpoints(33, 4, 4);
     plan.liars = vec![(id(0), Behaviour::Honest)];
-    (plan.flush_blocks, plan.gives_up_blocks) = (1, false);
+    plan.flush_blocks = 1;
+    plan.gives_up_blocks = false;
     let mut world = with(plan);
     commits(&mut world, 6);
     crash(&mut world, 3);
@@ -47,7 +48,9 @@ fn certificates_of_abandoned_blocks_keep_no_replica_out_of_the_view() {
     let mut plan = Plan::quiet(34, 4);
     plan.liars = vec![(id(3), Behaviour::Honest)];
     let tunables = &mut plan.tunables;
-    (tunables.in_flight_max, tunables.batch_count_max, tunables.batch_growth) = (64, 1, 1);
+    tunables.in_flight_max = 64;
+    tunables.batch_count_max = 1;
+    tunables.batch_growth = 1;
     let mut world = with(plan);
     commits(&mut world, 3);
     converges(&mut world);

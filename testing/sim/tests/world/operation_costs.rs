@@ -209,7 +209,8 @@ impl Cluster {
         }
         for at in 0..REPLICAS {
             let machine = &mut cluster.machines[at];
-            let (now, actions) = (machine.monotonic(START_US), machine.start(START_US).unwrap());
+            let now = machine.monotonic(START_US);
+            let actions = machine.start(START_US).unwrap();
             let outputs = machine.ledger.as_mut().unwrap().start(now).unwrap();
             cluster.perform(at, actions);
             cluster.perform_ledger_outputs(at, outputs);
@@ -236,7 +237,8 @@ impl Cluster {
         loop {
             while let Some((at, event)) = self.events.pop_front() {
                 let machine = &mut self.machines[at];
-                let (now, wall) = (machine.monotonic(self.now_us), machine.wall(self.now_us));
+                let now = machine.monotonic(self.now_us);
+                let wall = machine.wall(self.now_us);
                 let actions = machine.replica.as_mut().unwrap().step(now, wall, event);
                 self.perform(at, actions);
             }

@@ -85,7 +85,8 @@ fn trips_us(world: &World, zone: usize) -> u64 {
 
 /// Performs one write from this session, and returns its latency.
 fn write(world: &mut World, session: usize, mut look: impl FnMut(&World)) -> u64 {
-    let (begun_us, done) = (world.now_us, world.sessions[session].done);
+    let begun_us = world.now_us;
+    let done = world.sessions[session].done;
     world.sessions[session].add_requests(1);
     world.on_session(session);
     while world.sessions[session].done == done {
@@ -122,7 +123,8 @@ fn votes(trace: &str, begun_us: u64) -> Vec<Arrival> {
 /// client that listens to all replicas. The fastest path counts, so no variant is slower than the
 /// measured one.
 fn alone(world: &mut World, zone: usize) -> [u64; 4] {
-    let (begun_us, height) = (world.now_us, world.checkers.height());
+    let begun_us = world.now_us;
+    let height = world.checkers.height();
     let mut executed = vec![u64::MAX; world.plan.replicas];
     let mut look = |world: &World| {
         for (at, us) in
@@ -138,7 +140,8 @@ fn alone(world: &mut World, zone: usize) -> [u64; 4] {
     }
     assert_eq!(world.checkers.height(), height + 1, "all votes are for one block");
     let votes = votes(&std::mem::take(&mut world.trace).finish().1.unwrap(), begun_us);
-    let (world, weak) = (&*world, world.quorum.weak());
+    let weak = world.quorum.weak();
+    let world = &*world;
     let early_us = when(world, world.quorum.quorum(), |at| {
         let commits = votes.iter().filter(|vote| vote.is_commit && vote.from == at);
         let left_us = commits.map(|vote| vote.after_us - between(world, at, vote.to)).min().unwrap();
@@ -164,7 +167,8 @@ fn alone(world: &mut World, zone: usize) -> [u64; 4] {
 /// `every_us`.
 fn beside_a_writer(mut world: World, every_us: u64) -> Vec<u64> {
     let first = world.links.zones[0];
-    (world.plan.window, world.plan.think_us) = (64, every_us);
+    world.plan.window = 64;
+    world.plan.think_us = every_us;
     world.links.session_zones.push(first);
     world.add_session(u64::MAX).unwrap();
     world.run_for(SECOND);
@@ -227,7 +231,8 @@ fn beyond_the_trips(cluster: (Mode, usize), a_second: u64, batch_growth: usize) 
     let tunables = || Tunables { batch_growth, ..Tunables::default() };
     let of_leader = |first| beside_a_writer(spread(cluster, first, tunables()), SECOND / a_second);
     let beyond: Vec<u64> = (0..ZONES).flat_map(of_leader).collect();
-    let (mean_ms, most_us) = (mean_ms(beyond.iter().copied()), beyond.into_iter().max().unwrap());
+    let mean_ms = mean_ms(beyond.iter().copied());
+    let most_us = beyond.into_iter().max().unwrap();
     println!(
         "{cluster:?}, growth {batch_growth}, beside {a_second} writes a second: {mean_ms} ms more, \
          {most_us} µs at most"

@@ -81,7 +81,8 @@ fn equivalent_scenarios_have_the_same_outcome() {
     let orbits = Orbits::new(FOUR);
     for word in all_words(orbits.letters(), 2).step_by(37) {
         let first = orbits.class_of(&word).0;
-        let (this, that) = (orbits.scenario(&word), orbits.scenario(&first));
+        let this = orbits.scenario(&word);
+        let that = orbits.scenario(&first);
         assert_eq!(outcome(&this), outcome(&that), "{this} and {that}");
     }
 }
@@ -125,7 +126,8 @@ fn a_scenario_round_trips_through_text_and_replays_identically() {
         let again: Scenario = scenario.to_string().parse().unwrap();
         assert_eq!(again, scenario);
         let keys = fixtures(scenario.replicas, scenario.instances()).unwrap();
-        let (first, second) = (run_scenario(&keys, &scenario, true), run_scenario(&keys, &again, true));
+        let first = run_scenario(&keys, &scenario, true);
+        let second = run_scenario(&keys, &again, true);
         assert_eq!((first.end.text, first.end.frames), (second.end.text, second.end.frames), "{scenario}");
     }
     for wrong in [

@@ -150,7 +150,8 @@ impl CertificateForger {
             votes.iter().map(|(replica, vote)| (*replica, vote.signature)).collect();
         let make = |sequence: Sequence, id: Digest, votes: Vec<(ReplicaId, Signature)>| {
             let votes = BoundedVec::truncated(votes);
-            let (phase, view) = (Phase::Commit, vote.body.view);
+            let phase = Phase::Commit;
+            let view = vote.body.view;
             Message::Certificate(Certificate { phase, view, sequence, id, votes })
         };
         let dreamt = Digest::of(&vote.body.id.0);

@@ -44,10 +44,13 @@ fn run_with_checkpoint_refuser(is_deaf: bool) -> (World, u64) {
     let mut world = World::new(plan);
     world.machines[0].adversary.lie(Box::new(CheckpointRefuser { is_deaf }));
     world.add_client(200);
-    let (mut height, mut since, mut longest_us) = (0, START_US, 0);
+    let mut height = 0;
+    let mut since = START_US;
+    let mut longest_us = 0;
     let done = world.run_until(30 * SECOND, |world| {
         if world.checkers.height() > height {
-            (height, since) = (world.checkers.height(), world.now_us);
+            height = world.checkers.height();
+            since = world.now_us;
         }
         longest_us = longest_us.max(world.now_us - since);
         world.clients[0].is_done()

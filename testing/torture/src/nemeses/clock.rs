@@ -69,7 +69,8 @@ fn clock_of_leader(round: &mut Round) -> NemesisResult<'_> {
         let mut notes = Vec::new();
         for offset in ["+3600", "-3600"] {
             with_clock(round, victim, offset).await?;
-            let (view, ended) = (round.view().await?, round.record.ended());
+            let view = round.view().await?;
+            let ended = round.record.ended();
             // Wait long enough for it to become leader more than once.
             round.pause(15_000).await;
             let views = round.view().await?.saturating_sub(view);

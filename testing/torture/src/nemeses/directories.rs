@@ -135,8 +135,8 @@ fn twin(round: &mut Round) -> NemesisResult<'_> {
 /// Starts a copy of a running replica, and checks that the copy exits and another replica reports
 /// it.
 async fn copied(round: &mut Round, victim: usize) -> Result<String, RoundError> {
-    let (home, copy) =
-        (round.cluster.files.home(victim), round.cluster.files.home(victim).with_extension("twin"));
+    let home = round.cluster.files.home(victim);
+    let copy = round.cluster.files.home(victim).with_extension("twin");
     round.cluster.stop_one(victim, TIMEOUT).await?;
     run("cp", &["-a", &text(&home), &text(&copy)])?;
     round.cluster.start_one(victim)?;

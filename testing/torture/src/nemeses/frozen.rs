@@ -54,7 +54,8 @@ pub(super) async fn expect_no_progress(round: &Round, ms: u64) -> Result<(), Rou
 
 fn freeze_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        let (view, leader) = (round.view().await?, round.cluster.leader().await?);
+        let view = round.view().await?;
+        let leader = round.cluster.leader().await?;
         round.cluster.signal(leader, Signal::STOP);
         let took = round.wait_until_serving(TIMEOUT).await;
         round.pause(10_000).await;

@@ -120,18 +120,22 @@ fn trickle(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
         let victim = round.random_replica_except(&[leader]);
-        let (from, ended) = (round.record.now(), round.record.ended());
+        let from = round.record.now();
+        let ended = round.record.ended();
         round.pause(5000).await;
-        let (between, before) = (round.record.now(), round.record.ended());
+        let between = round.record.now();
+        let before = round.record.ended();
         let slow = Conditions { bytes_per_second: Some(1), slice: Some(1), ..Conditions::default() };
         for other in (0..round.cluster.n()).filter(|other| *other != victim) {
             proxies(round)?.set(other, victim, slow);
         }
         round.pause(20_000).await;
-        let (until, after) = (round.record.now(), round.record.ended());
+        let until = round.record.now();
+        let after = round.record.ended();
         proxies(round)?.heal();
         let rate = |count: u64, ns: u64| count as f64 / (ns as f64 / 1e9);
-        let (fair, slow) = (rate(before - ended, between - from), rate(after - before, until - between));
+        let fair = rate(before - ended, between - from);
+        let slow = rate(after - before, until - between);
         let took = round.wait_until_caught_up().await?;
         Ok(format!("{slow:.0} operations a second of {fair:.0} (goal 98 %), level {took:.2?} after"))
     })

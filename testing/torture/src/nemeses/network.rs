@@ -127,16 +127,20 @@ pub(super) fn proxies(round: &Round) -> Result<&Proxies, RoundError> {
 }
 
 fn with_delay(least_ms: u64, most_ms: u64) -> Conditions {
-    let (least, most) = (Duration::from_millis(least_ms), Duration::from_millis(most_ms));
+    let least = Duration::from_millis(least_ms);
+    let most = Duration::from_millis(most_ms);
     Conditions::with_delay(Delay::HeavyTail { least, shape: 1.3, most })
 }
 
 /// Runs for `ms` milliseconds under conditions that should not cause a view change, and reports the
 /// measurements.
 async fn expect_stable_leader(round: &mut Round, ms: u64) -> Result<String, RoundError> {
-    let (view, from, ended) = (round.view().await?, round.record.now(), round.record.ended());
+    let view = round.view().await?;
+    let from = round.record.now();
+    let ended = round.record.ended();
     round.pause(ms).await;
-    let (until, changes) = (round.record.now(), round.view().await?.saturating_sub(view));
+    let until = round.record.now();
+    let changes = round.view().await?.saturating_sub(view);
     let served = round.record.ended() - ended;
     let p99 = round.record.keep().latency(0.99, from, until);
     // A busy host may cause one view change by itself.
@@ -182,7 +186,8 @@ fn flapping_partition(round: &mut Round) -> NemesisResult<'_> {
 
 /// Cuts the leader's links in one direction for a while, and checks that few view changes follow.
 async fn one_way(round: &mut Round, cut: impl Fn(&Proxies, usize, usize)) -> Result<String, RoundError> {
-    let (view, leader) = (round.view().await?, round.cluster.leader().await?);
+    let view = round.view().await?;
+    let leader = round.cluster.leader().await?;
     for other in (0..round.cluster.n()).filter(|other| *other != leader) {
         cut(proxies(round)?, leader, other);
     }
@@ -226,7 +231,8 @@ fn clique(round: &mut Round) -> NemesisResult<'_> {
         let mut random = round.random.clone();
         let joins = |one: usize, other: usize| !outside.contains(&one) && !outside.contains(&other);
         for link in 0..round.cluster.n() * round.cluster.n() {
-            let (one, other) = (link / round.cluster.n(), link % round.cluster.n());
+            let one = link / round.cluster.n();
+            let other = link % round.cluster.n();
             if one != other && !joins(one, other) && random.below(2) == 0 {
                 proxies(round)?.set(one, other, CUT);
             }
@@ -240,13 +246,15 @@ fn clique(round: &mut Round) -> NemesisResult<'_> {
 
 fn clients_cut_from_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        let (view, leader) = (round.view().await?, round.cluster.leader().await?);
+        let view = round.view().await?;
+        let leader = round.cluster.leader().await?;
         let from = round.record.now();
         if let Some(control) = proxies(round)?.of_clients(leader) {
             control.change(|line| line.is_down = true);
         }
         round.pause(10_000).await;
-        let (until, changes) = (round.record.now(), round.view().await?.saturating_sub(view));
+        let until = round.record.now();
+        let changes = round.view().await?.saturating_sub(view);
         let p99 = round.record.keep().latency(0.99, from, until);
         Ok(format!("p99 {p99:.0?} (goal 0.5 s), {changes} view change(s)"))
     })
@@ -273,8 +281,8 @@ fn blip(round: &mut Round) -> NemesisResult<'_> {
         let after = round.record.now();
         round.pause(3000).await;
         let kept = round.record.keep();
-        let (p50, later) =
-            (kept.latency(0.5, from, before), kept.latency(0.5, after + 200_000_000, round.record.now()));
+        let p50 = kept.latency(0.5, from, before);
+        let later = kept.latency(0.5, after + 200_000_000, round.record.now());
         Ok(format!(
             "served {took:.2?} after; p50 {p50:.1?} before, {later:.1?} from 0.2 s after that on (goal 1.1 times)"
         ))
@@ -295,7 +303,8 @@ fn five_zones(round: &mut Round) -> NemesisResult<'_> {
         for one in 0..round.cluster.n() {
             for other in (0..round.cluster.n()).filter(|other| *other != one) {
                 let ms = ZONES_MS[one % 5][other % 5];
-                let (least, max) = (Duration::from_millis(ms), Duration::from_millis(ms + ms / 10 + 1));
+                let least = Duration::from_millis(ms);
+                let max = Duration::from_millis(ms + ms / 10 + 1);
                 proxies(round)?.set(one, other, Conditions::with_delay(Delay::Uniform(least, max)));
             }
         }

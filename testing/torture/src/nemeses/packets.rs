@@ -57,7 +57,8 @@ async fn lossy(round: &Round, percent: u32, ms: u64) -> Result<u64, RoundError> 
 
 fn loss(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        let (some, much) = (lossy(round, 5, 10_000).await?, lossy(round, 30, 20_000).await?);
+        let some = lossy(round, 5, 10_000).await?;
+        let much = lossy(round, 30, 20_000).await?;
         let took = round.wait_until_serving(TIMEOUT).await?;
         let level = round.wait_until_caught_up().await?;
         if much == 0 {
@@ -76,7 +77,8 @@ async fn away(round: &mut Round, rules: &str) -> Result<String, RoundError> {
     let took = round.wait_until_serving(TIMEOUT).await;
     round.pause(10_000).await;
     filter("")?;
-    let (took, level) = (took?, round.wait_until_caught_up().await?);
+    let took = took?;
+    let level = round.wait_until_caught_up().await?;
     Ok(format!("next operation after {took:.2?}, level {level:.2?} after"))
 }
 

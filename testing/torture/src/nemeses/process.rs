@@ -89,7 +89,8 @@ pub(super) const ALL: &[Nemesis] = &[
 
 fn kill_some(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        let (rounds, mut kills) = (4, 0);
+        let rounds = 4;
+        let mut kills = 0;
         for _ in 0..rounds {
             let count = 1 + round.random.below(round.cluster.quorum().away().max(1) as u64) as usize;
             let victims = round.some(count);
@@ -149,7 +150,8 @@ fn kill_too_many(round: &mut Round) -> NemesisResult<'_> {
 
 fn kill_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        let (view, mut took) = (round.view().await?, Vec::new());
+        let view = round.view().await?;
+        let mut took = Vec::new();
         for _ in 0..4 {
             let leader = round.cluster.leader().await?;
             round.cluster.kill(leader)?;
@@ -177,7 +179,8 @@ fn crash_loop(round: &mut Round) -> NemesisResult<'_> {
             round.cluster.start_one(victim)?;
             round.pause(2000).await;
         }
-        let (its, others) = (data_mib(round, victim) - before.0, data_mib(round, other) - before.1);
+        let its = data_mib(round, victim) - before.0;
+        let others = data_mib(round, other) - before.1;
         if its > others + EXTRA_GROWTH_MAX_MIB {
             return Err(RoundError::failed(format!(
                 "its data grew by {its:.1} MiB, another's by {others:.1}"
@@ -209,7 +212,8 @@ fn terminate(round: &mut Round) -> NemesisResult<'_> {
 
 fn rolling_restart(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        let (begun, ended) = (round.record.now(), round.record.ended());
+        let begun = round.record.now();
+        let ended = round.record.ended();
         for id in 0..round.cluster.n() {
             round.cluster.stop_one(id, TIMEOUT).await?;
             round.cluster.start_one(id)?;

@@ -84,7 +84,8 @@ fn little_processor(round: &mut Round) -> NemesisResult<'_> {
         let until = round.record.now();
         drop(group);
         let kept = round.record.keep();
-        let (before, during) = (kept.latency(0.99, from, between), kept.latency(0.99, between, until));
+        let before = kept.latency(0.99, from, between);
+        let during = kept.latency(0.99, between, until);
         Ok(format!("p99 {before:.2?} before, {during:.2?} meanwhile (goal 1.2 times)"))
     })
 }

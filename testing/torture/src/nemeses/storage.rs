@@ -222,7 +222,8 @@ fn slow_disk(round: &mut Round) -> NemesisResult<'_> {
         round.pause(10_000).await;
         let until = round.record.now();
         let kept = round.record.keep();
-        let (before, during) = (kept.latency(0.99, from, between), kept.latency(0.99, slow_from, until));
+        let before = kept.latency(0.99, from, between);
+        let during = kept.latency(0.99, slow_from, until);
         for id in &victims[1..] {
             restart_healthy(round, *id).await?;
         }

@@ -189,7 +189,8 @@ impl ChatClient {
     /// message. After a [retryable](Error::is_retryable) error, the message is neither posted nor
     /// queued, so you can safely repeat the call.
     pub async fn send(&self, room: &str, text: impl Into<String>) -> Result<u64, Error> {
-        let (session, text) = (&self.handle.session, text.into());
+        let session = &self.handle.session;
+        let text = text.into();
         let room = session.resolve_room_for_sending(room).await?;
         let operation = self.handle.compose(&room, text, None).await?;
         let sent = session.send_through_queue(&operation).await;
@@ -256,7 +257,8 @@ impl ChatClient {
     /// Fails if too few replicas respond, or if they contradict the signed device lists.
     pub async fn devices(&self) -> Result<Vec<DeviceInfo>, Error> {
         let session = &self.handle.session;
-        let (state, me) = (DeviceState::of(session).await?, session.sender()?.key());
+        let state = DeviceState::of(session).await?;
+        let me = session.sender()?.key();
         let devices = state.chain.listed().map(|(key, record)| DeviceInfo {
             key: key.to_hex(),
             // Hide a recovery code's label: it is not a readable name, but a tag that proves which

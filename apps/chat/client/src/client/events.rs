@@ -157,7 +157,8 @@ impl Events {
             self.in_progress = None;
         }
         // Entries from an earlier call say nothing about what the replicas have now.
-        let (mut room_error, mut may_have_more) = (None, !self.fetched.is_empty());
+        let mut room_error = None;
+        let mut may_have_more = !self.fetched.is_empty();
         if self.fetched.is_empty() {
             room_error = poll(&session, cursor, &mut self.keys_tried, &mut self.fetched).await?;
         }
@@ -237,7 +238,8 @@ async fn poll_room(
     (room, end): (&str, u64),
     has_new_keys: bool,
 ) -> Result<Vec<Fetched>, Error> {
-    let (reader, me) = (&device.reader, device.person().await?);
+    let reader = &device.reader;
+    let me = device.person().await?;
     if !cursor.rooms.contains_key(room) {
         // K10: learn whether a new room is encrypted before accepting any plaintext from it.
         for status in device.encryption_statuses(&[room]).await?.0 {
@@ -249,7 +251,8 @@ async fn poll_room(
     if let Some(position) = cursor.rooms.get_mut(room) {
         rewind_after_move(session, reader, room, position).await?;
     }
-    let (position, mut stored) = (&cursor.rooms[room], Vec::new());
+    let position = &cursor.rooms[room];
+    let mut stored = Vec::new();
     if has_new_keys {
         for &index in &position.deferred {
             stored.push(reader.stored_entry(room, index).await?);
@@ -289,8 +292,8 @@ async fn rewind_after_move(
     room: &str,
     position: &mut RoomCursor,
 ) -> Result<(), Error> {
-    let (cluster, before) =
-        (reader.client.committee().committee.cluster_id(), Digest::from_hex(&position.cluster));
+    let cluster = reader.client.committee().committee.cluster_id();
+    let before = Digest::from_hex(&position.cluster);
     if before == Some(cluster) {
         return Ok(());
     }
@@ -298,7 +301,8 @@ async fn rewind_after_move(
     let last = before.map(|before| last_shared_block(&session.dir, &before).0);
     if let Some(last) = last.or(position.origin.filter(|before| *before != origin).and(Some(origin))) {
         let kept = reader.first_index_after(room, |entry| entry.sequence <= last).await?;
-        let (queue, is_lost) = (session.queue()?, |index| index >= kept);
+        let queue = session.queue()?;
+        let is_lost = |index| index >= kept;
         // A queued reply to a lost message would later count as the reply to a new one.
         if queue.has_queued_reply(room, is_lost) {
             // The other rooms must not wait for it, and the next call tries again.
@@ -311,7 +315,8 @@ async fn rewind_after_move(
         position.deferred.retain(|index| *index < kept);
         position.next = position.next.min(kept);
     }
-    (position.cluster, position.origin) = (cluster.to_hex(), Some(origin));
+    position.cluster = cluster.to_hex();
+    position.origin = Some(origin);
     Ok(())
 }
 
@@ -324,7 +329,8 @@ fn action_for(entry: EntryView) -> Action {
 }
 
 fn as_message(entry: EntryView) -> Option<Box<MessageItem>> {
-    let (mut timeline, index) = (Timeline::default(), entry.index);
+    let mut timeline = Timeline::default();
+    let index = entry.index;
     timeline.take(entry);
     match timeline.item(index)? {
         Item::Message(message) if !message.is_deleted && !message.is_unknown => Some(message),

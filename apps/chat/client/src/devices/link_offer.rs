@@ -52,7 +52,8 @@ impl LinkOffer {
             return Err(device_limit());
         }
         session.require_newest_rules().await?;
-        let (code, me) = (OfferCode::generate(), session.sender()?.key());
+        let code = OfferCode::generate();
+        let me = session.sender()?.key();
         let link = PairingSecret::new(&code, &devices.report.person, &me, &devices.report.name);
         // Make a throwaway offer, which nobody can answer, to learn the latest deadline that the
         // replicas' clock allows.
@@ -88,7 +89,8 @@ impl LinkOffer {
         if commitment.label != COMMITMENT_LABEL {
             return Err(Error::refused(FORGED));
         }
-        let (nonce, second) = (PairingNonce::generate(), self.code.second_keys().public_key());
+        let nonce = PairingNonce::generate();
+        let second = self.code.second_keys().public_key();
         make_offer(session, second, nonce.deadline(self.limit_us)).await?;
         let device = wait_for_answer(&reader, second).await?;
         if self.link.commitment(&device) != commitment.encryption_key {
@@ -106,8 +108,8 @@ impl DeviceState {
         session: &ChatSession,
         candidate: LinkCandidate,
     ) -> Result<PublicKey, Error> {
-        let (me, Proposal { device: key, encryption_key, label }) =
-            (session.sender()?.key(), candidate.device);
+        let me = session.sender()?.key();
+        let Proposal { device: key, encryption_key, label } = candidate.device;
         let new = DeviceEntry { key, encryption_key, label };
         let next = |chain: &Chain| next_list((chain, me), is_listed, vec![new.clone()], Vec::new());
         self.change(session, None, next).await.map(|_| key)

@@ -99,8 +99,8 @@ async fn handshake(
     first: &OfferView,
     on_progress: impl Fn(LinkProgress<'_>),
 ) -> Result<DeviceState, Error> {
-    let (session, DeviceEntry { key: device, encryption_key, label }) =
-        (&new_device.session, new_device.listed.clone());
+    let session = &new_device.session;
+    let DeviceEntry { key: device, encryption_key, label } = new_device.listed.clone();
     let me = Proposal { device, encryption_key, label: label.clone() };
     let commit =
         ChatOperation::ProposeDevice { encryption_key: link.commitment(&me), label: COMMITMENT_LABEL.into() };
@@ -126,8 +126,10 @@ async fn handshake(
 
 /// Waits until the old device has replaced its first offer with the second.
 async fn second_nonce(session: &ChatSession, code: &OfferCode) -> Result<PairingNonce, Error> {
-    let (first, second) = (code.keys(), code.second_keys());
-    let (of_first, of_second) = (session.reader_with(&first).await?, session.reader_with(&second).await?);
+    let first = code.keys();
+    let second = code.second_keys();
+    let of_first = session.reader_with(&first).await?;
+    let of_second = session.reader_with(&second).await?;
     let mut missed = 0;
     while missed < MAX_POLLS {
         if let Some(offer) = query_offer(&of_second, second.public_key()).await? {
@@ -145,7 +147,8 @@ async fn wait_until_listed(
     of_offer: &Reader,
     keys: &KeyPair,
 ) -> Result<DeviceState, Error> {
-    let (reader, mut missed) = (session.reader().await?, 0);
+    let reader = session.reader().await?;
+    let mut missed = 0;
     while missed < MAX_POLLS {
         if let Some(report) = reader.own_devices().await? {
             return DeviceState::verify(session, &reader, report).await;

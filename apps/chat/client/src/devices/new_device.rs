@@ -47,10 +47,8 @@ impl NewDevice {
         let session = session.for_user(name);
         session.require_keyring()?.record_person(person);
         session.require_keyring()?.update(|data| data.pins.is_enforced = true)?;
-        let (encryption_key, label) = (
-            session.require_keyring()?.first_encryption_key()?,
-            label.map_or_else(default_label, String::from),
-        );
+        let encryption_key = session.require_keyring()?.first_encryption_key()?;
+        let label = label.map_or_else(default_label, String::from);
         Ok(Self { session, listed: DeviceEntry { key: keys.public_key(), encryption_key, label }, backup })
     }
 

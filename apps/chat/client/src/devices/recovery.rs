@@ -121,7 +121,8 @@ impl<'a> Recovery<'a> {
             return Ok(false);
         };
         let is_current = |key: &PublicKey| devices.chain.listed().any(|(listed, _)| listed == key);
-        let (was_listed, is_code_listed) = (is_current(&key), is_current(&self.code.keys().public_key()));
+        let was_listed = is_current(&key);
+        let is_code_listed = is_current(&self.code.keys().public_key());
         let keeps_all = !self.revokes_others || devices.chain.listed().count() == 2;
         // Nothing needs to change: the user is only testing the code.
         if was_listed && is_code_listed && keeps_all && self.new_code.is_none() {

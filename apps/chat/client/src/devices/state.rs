@@ -195,9 +195,11 @@ pub(crate) async fn catch_up(
     chain: &mut Chain,
     least: u32,
 ) -> Result<(), Error> {
-    let (clusters, mut polls) = (session.clusters()?, 0);
+    let clusters = session.clusters()?;
+    let mut polls = 0;
     while polls < MAX_POLLS {
-        let (before, people) = (chain.number(), BoundedVec::new(vec![chain.wanted()]).unwrap_or_default());
+        let before = chain.number();
+        let people = BoundedVec::new(vec![chain.wanted()]).unwrap_or_default();
         let (ChatAnswer::Devices { people }, _) = reader.query(&ChatQuestion::Devices { people }).await?
         else {
             return Err(unexpected_response());

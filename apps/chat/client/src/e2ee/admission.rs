@@ -21,8 +21,8 @@ impl Device {
     ) -> Result<Sent, Error> {
         let EncryptionStatus { room, id: previous, first_key, .. } = state.seal;
         self.fetch_lists([person].into()).await?;
-        let (list, first_key) =
-            (self.lists(&person).number(), if has_history { first_key } else { FROM_NOW_ON });
+        let list = self.lists(&person).number();
+        let first_key = if has_history { first_key } else { FROM_NOW_ON };
         let operation = ChatOperation::Admit { room: room.clone(), previous, person, list, first_key };
         let sent = session.submit(Some(&self.keys), &operation).await?;
         let checked = self.prepare_key(session, &room).await?.checked;

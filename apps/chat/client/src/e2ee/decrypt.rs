@@ -143,7 +143,8 @@ impl Device {
                 None if is_note => {}
                 // Hide entries that no member has signed, such as plaintext after encryption began.
                 None if entry.index >= since || EncryptedMessage::is_kind_of(&entry.content) => {
-                    (entry.content, entry.notify) = (HIDDEN_CONTENT.into(), Vec::new());
+                    entry.content = HIDDEN_CONTENT.into();
+                    entry.notify = Vec::new();
                 }
                 None => {}
             }
@@ -218,7 +219,8 @@ impl Device {
 
     /// Warns once if messages that this user is entitled to read cannot be decrypted yet.
     fn report_missing_keys(&self, room: &str, entries: &[EntryView]) {
-        let (checked, first) = (self.checked(room), self.keyring.room(room, |data| data.progress.first_key));
+        let checked = self.checked(room);
+        let first = self.keyring.room(room, |data| data.progress.first_key);
         let is_missing = |entry: &&EntryView| {
             let message =
                 EncryptedMessage::read(&entry.content).filter(|message| self.secret(room, message).is_none());

@@ -44,8 +44,8 @@ impl Device {
 
     /// Fetches and verifies any new device lists of these users.
     pub(crate) async fn fetch_lists(&self, people: BTreeSet<PublicKey>) -> Result<(), Error> {
-        let (mut wanted, mut done): (Vec<Chain>, _) =
-            (people.iter().map(|one| self.lists(one)).collect(), Vec::new());
+        let mut wanted: Vec<Chain> = people.iter().map(|one| self.lists(one)).collect();
+        let mut done = Vec::new();
         while !wanted.is_empty() {
             let people =
                 BoundedVec::truncated(wanted.iter().take(MAX_PEOPLE_ASKED).map(Chain::wanted).collect());
@@ -55,7 +55,8 @@ impl Device {
                 return Err(unexpected_response());
             };
             // The replicas truncate long responses, so count the chains that arrived completely.
-            let (mut complete, mut has_advanced) = (0, false);
+            let mut complete = 0;
+            let mut has_advanced = false;
             for (chain, reported) in wanted.iter_mut().zip(&people) {
                 let before = chain.number();
                 chain.extend(reported, &self.reader.clusters).map_err(|broken| match broken {

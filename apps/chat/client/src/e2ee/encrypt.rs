@@ -125,7 +125,8 @@ impl Device {
     /// is stored and used only after the rotation is committed.
     pub(crate) async fn rotate(&self, session: &ChatSession, room: &str) -> Result<KeyState, Error> {
         self.refresh_device_key(session).await?;
-        let (plan, key) = (self.plan(room, &self.checked(room)).await?.0, RoomKey::generate());
+        let plan = self.plan(room, &self.checked(room)).await?.0;
+        let key = RoomKey::generate();
         self.keyring.check_recipients(room, &self.checked(room), &plan)?;
         let (id, operation) = plan.rotate(&self.keys, &key).ok_or_else(unexpected_response)?;
         self.keyring.update(|data| data.room(room).record_submitted(&id))?;
@@ -171,7 +172,8 @@ impl Device {
         session: &ChatSession,
         mut state: KeyState,
     ) -> Result<KeyState, Error> {
-        let (room, me) = (state.seal.room.clone(), self.person().await?);
+        let room = state.seal.room.clone();
+        let me = self.person().await?;
         for _ in 0..=ROTATION_ATTEMPTS {
             let title = self
                 .keyring
@@ -213,10 +215,8 @@ impl Device {
         state: &KeyState,
         content: &[u8],
     ) -> Result<Sent, Error> {
-        let (room, content) = (
-            state.seal.room.clone(),
-            Blob::new(self.encrypt(state, content)?).ok_or_else(unexpected_response)?,
-        );
+        let room = state.seal.room.clone();
+        let content = Blob::new(self.encrypt(state, content)?).ok_or_else(unexpected_response)?;
         session
             .submit(None, &ChatOperation::PostContent { room, notify: BoundedVec::default(), content })
             .await

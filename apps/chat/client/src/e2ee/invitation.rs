@@ -46,7 +46,8 @@ impl Device {
         status: &InvitationStatus,
         title: Option<&str>,
     ) -> Result<Sent, Error> {
-        let (key, mut previous) = (invitation.ticket.public_key(), Digest::ZERO);
+        let key = invitation.ticket.public_key();
+        let mut previous = Digest::ZERO;
         let keys = Arc::new(KeyPair::from_seed(*invitation.ticket.seed()));
         let as_link = Self { reader: self.reader.signed_by(&keys), keys, keyring: Arc::clone(&self.keyring) };
         let encryption = match &status.room {
@@ -70,7 +71,8 @@ impl Device {
                 if room.progress.rotations == 0 || room.link().is_some() {
                     room.link = Hex::of(&(key, invitation.inviter));
                 }
-                (room.since, room.is_typed) = (room.since.or(Some(encryption.since)), true);
+                room.since = room.since.or(Some(encryption.since));
+                room.is_typed = true;
                 if let Some(title) = title {
                     let title = Title { title: title.into(), ..Title::default() };
                     room.update_title(&TitleEntry { number: 0, title }, 0);

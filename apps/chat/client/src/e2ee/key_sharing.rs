@@ -62,7 +62,8 @@ impl Device {
         session: &ChatSession,
         status: &EncryptionStatus,
     ) -> Result<(), Error> {
-        let (room, now) = (&*status.room, now_us());
+        let room = &*status.room;
+        let now = now_us();
         let missing = self.missing(status, &self.checked(room));
         let (Some(&first), Some(&last)) = (missing.first(), missing.last()) else { return Ok(()) };
         let last_request = self.keyring.room(room, |data| data.progress.last_key_request);
@@ -92,7 +93,8 @@ impl Device {
         else {
             return Err(unexpected_response());
         };
-        let (checked, me) = (self.checked(room), self.person().await?);
+        let checked = self.checked(room);
+        let me = self.person().await?;
         requests.retain(|request| {
             request.device != self.key()
                 && !self.keys_in(room, &checked, request.first..=request.last).is_empty()
@@ -135,7 +137,8 @@ impl Device {
             return Err(stale_response());
         }
         self.keyring.check_recipients(room, &checked, &plan)?;
-        let (own_first, mut reached) = (self.keyring.room(room, |data| data.progress.first_key), 0);
+        let own_first = self.keyring.room(room, |data| data.progress.first_key);
+        let mut reached = 0;
         for entry in &plan.roster().seats {
             for (device, encryption_key) in plan.readers_of(entry.person).collect::<Vec<_>>() {
                 let Some(numbers) = to.numbers(entry, device) else { continue };
@@ -154,7 +157,8 @@ impl Device {
 
     /// Gives a newly listed device or recovery code the keys of all rooms of its person.
     pub(crate) async fn share_all(&self, session: &ChatSession, device: PublicKey) -> Result<(), Error> {
-        let (person, notebook) = (self.person().await?, self.notebook().await?);
+        let person = self.person().await?;
+        let notebook = self.notebook().await?;
         // K14: the pins come first. If they fail, the keys still matter, and maintenance retries.
         self.fetch_lists([person].into()).await?;
         let _ = self.pin_own_name(session).await;
@@ -211,7 +215,8 @@ impl Device {
         code: PublicKey,
         secrets: &[DecryptionKey],
     ) -> Result<(), Error> {
-        let (checked, mut after) = (self.checked(room), 0);
+        let checked = self.checked(room);
+        let mut after = 0;
         while after < checked.number() {
             let rotations = self.rotations(room, after, code).await?;
             self.unwrap_keys(room, &checked, (after, &rotations), secrets)?;

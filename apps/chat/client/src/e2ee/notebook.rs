@@ -113,7 +113,8 @@ impl Device {
     /// new entries get the indices of lost ones.
     async fn rewind_read_marks(&self, session: &ChatSession) -> Result<(), Error> {
         let Some(cluster) = self.keyring.read(|data| data.read_in.read()) else { return Ok(()) };
-        let (last, mut marks) = (last_shared_block(&session.dir, &cluster).0, session.read_marks()?);
+        let last = last_shared_block(&session.dir, &cluster).0;
+        let mut marks = session.read_marks()?;
         for mark in &mut marks {
             mark.next = match self.reader.first_index_after(&mark.room, |entry| entry.sequence <= last).await
             {
@@ -169,8 +170,8 @@ impl Device {
             let before = Preferences::of(session)?;
             // Local changes win over incoming notes, because they will be written next and so
             // become the latest.
-            let (mut preferences, changed): (_, Vec<_>) =
-                (before.clone(), self.unsynced(&before).iter().map(subject).collect());
+            let mut preferences = before.clone();
+            let changed: Vec<_> = self.unsynced(&before).iter().map(subject).collect();
             let since = self.keyring.room(&room, |data| data.since).unwrap_or(0);
             let notes = entries
                 .iter()

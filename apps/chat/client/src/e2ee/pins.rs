@@ -35,7 +35,8 @@ impl Device {
     /// Fails if the room contradicts a pin.
     async fn is_confirmed(&self, room: &str) -> Result<bool, Error> {
         let Some(pins) = self.keyring.enforced_pins() else { return Ok(true) };
-        let (me, checked) = (self.person().await?, self.checked(room));
+        let me = self.person().await?;
+        let checked = self.checked(room);
         self.check_pin(room, &checked)?;
         // The roster may have been verified before the pins arrived.
         if self.keyring.verified_names().contradicts_any(&checked.roster().seats) {
@@ -125,7 +126,8 @@ impl Device {
         let room = self.notebook().await?;
         let Some(status) = statuses.iter().find(|status| status.room == room) else { return Ok(()) };
         self.catch_up_to_read(status).await?;
-        let (mut from, mut first_locked) = (self.keyring.read(|data| data.pins.next), None);
+        let mut from = self.keyring.read(|data| data.pins.next);
+        let mut first_locked = None;
         loop {
             let place = (None, Some(from.wrapping_sub(1)));
             let (mut stored, end, _) = self.reader.stored_entries(&room, place, MAX_PAGE).await?;
@@ -157,7 +159,9 @@ impl Device {
 
     /// Returns what this device has verified about these rooms, as far as the notebook lacks it.
     async fn due_pins(&self, statuses: &[EncryptionStatus]) -> Result<Vec<Pin>, Error> {
-        let (me, notebook, mut pins) = (self.person().await?, self.notebook().await?, Vec::new());
+        let me = self.person().await?;
+        let notebook = self.notebook().await?;
+        let mut pins = Vec::new();
         let mut members = BTreeSet::new();
         for EncryptionStatus { room, .. } in statuses.iter().filter(|status| status.room != notebook) {
             let checked = self.checked(room);
@@ -171,7 +175,8 @@ impl Device {
         }
         // A new device may have names from unconfirmed rooms. It never adds the user's own name,
         // because that pin shows that the notes of an earlier device have arrived.
-        let (known, names) = (self.keyring.pins(), self.keyring.verified_names());
+        let known = self.keyring.pins();
+        let names = self.keyring.verified_names();
         members.remove(&me);
         members.extend(known.names().map(|(person, _)| *person));
         let (is_new, length) =

@@ -69,7 +69,8 @@ impl Device {
     /// Resolves a local name or title to an encrypted room. Returns `None` if no such room matches.
     pub async fn find_encrypted_room(&self, typed: &str) -> Result<Option<String>, Error> {
         self.sync_rooms().await?;
-        let (names, title) = (self.keyring.room_names(), composed(typed));
+        let names = self.keyring.room_names();
+        let title = composed(typed);
         if let Some(room) = self.keyring.named_room(typed) {
             return Ok(Some(room));
         }

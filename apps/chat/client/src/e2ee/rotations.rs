@@ -62,7 +62,8 @@ impl KeyringData {
         }
         let progress = &mut record.progress;
         if stored.number() < checked.number() {
-            (progress.checked, progress.rotations) = (Hex::of(checked), checked.number());
+            progress.checked = Hex::of(checked);
+            progress.rotations = checked.number();
         }
         progress.named = progress.named.max(checked.number());
         Ok(())
@@ -203,7 +204,9 @@ impl Device {
             self.fetch_missing_lists(rotations.iter().map(|rotation| &rotation.step)).await?;
             // Another process may have given this device a new key meanwhile.
             self.keyring.reload()?;
-            let (chains, after, mut names) = (self.chains(), checked.number(), self.keyring.verified_names());
+            let chains = self.chains();
+            let after = checked.number();
+            let mut names = self.keyring.verified_names();
             let taken = rotations.iter().try_for_each(|rotation| {
                 let entries = &rotation.step.seats;
                 if checked.number() == 0 && founder.is_some_and(|founder| founder != rotation.person) {
@@ -260,7 +263,8 @@ impl Device {
         secrets: &[DecryptionKey],
     ) -> Result<(), Error> {
         let keys = (after + 1..).zip(rotations).filter_map(|(number, rotation)| {
-            let (id, wrapped) = (checked.key(number)?.id, rotation.wrapped?);
+            let id = checked.key(number)?.id;
+            let wrapped = rotation.wrapped?;
             Some((number, secrets.iter().find_map(|secret| secret.unwrap_key(&id, &wrapped))?))
         });
         self.store_keys(room, checked, keys.collect())
@@ -317,7 +321,8 @@ impl Device {
             self.plan(room, checked).await?.0.check_link(&link, &inviter).map_err(verification_failed)?;
             self.keyring.cache(|data| {
                 let data = data.room(room);
-                (data.link, data.accepted) = (Hex::default(), data.accepted.or(Some(0)));
+                data.link = Hex::default();
+                data.accepted = data.accepted.or(Some(0));
             })?;
         }
         Ok(())

@@ -10,7 +10,8 @@ impl Device {
     /// Replaces false names in entries. After a false name this process stops writing to the room,
     /// if the room is encrypted.
     pub(crate) fn correct_names(&self, room: &str, entries: &mut [EntryView]) {
-        let (names, mut is_false) = (self.keyring.verified_names(), false);
+        let names = self.keyring.verified_names();
+        let mut is_false = false;
         for entry in entries {
             is_false |= names.correct_entry(entry);
         }

@@ -32,7 +32,8 @@ impl Reader {
     /// Downloads a `Content::File`, verifies it against the digest in its message, and decrypts
     /// it if necessary. [`Reader::save_file`] also downloads a `Content::Blob`.
     pub async fn download(&self, room: &str, entry: &EntryView, file: &Attachment) -> Result<Vec<u8>, Error> {
-        let (mut bytes, mut from) = (Vec::new(), Some(0));
+        let mut bytes = Vec::new();
+        let mut from = Some(0);
         while let Some(next) = from.filter(|_| bytes.len() <= MAX_FILE_BYTES as usize) {
             let query =
                 ChatQuestion::File { room: room.into(), author: entry.key, file: file.file, from: next };

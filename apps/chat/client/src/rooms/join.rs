@@ -68,7 +68,8 @@ pub async fn install_committee(dir: &ClientDir, link: &str, replicas: &[String])
 /// Returns true if the link names a cluster, a committee or an address that this directory does not
 /// know. Always false for a replica directory, which gets its committee file from its operator.
 pub fn is_link_newer(dir: &ClientDir, link: &str) -> Result<bool, Error> {
-    let (file, anchor) = (dir.committee()?, Anchor::from_hints(&Invitation::hints_in(link)));
+    let file = dir.committee()?;
+    let anchor = Anchor::from_hints(&Invitation::hints_in(link));
     let is_newer = parse_link(link)?.cluster != file.committee.cluster_id()
         || anchor.is_some_and(|anchor| anchor.epoch > file.committee.epoch())
         || Invitation::replicas_in(link).iter().any(|address| !file.addresses.contains(address));
@@ -108,7 +109,8 @@ impl ChatSession {
             }
             None => false,
         };
-        let (sender, status) = (self.sender()?, self.invitation_status(&invitation.ticket).await?);
+        let sender = self.sender()?;
+        let status = self.invitation_status(&invitation.ticket).await?;
         if is_new {
             // A newly generated key is its own user's identity, whatever the replicas claim.
             self.require_keyring()?.record_person(&sender.key());
@@ -147,7 +149,8 @@ impl ChatSession {
 
     /// Redeems the invitation with this key, which must be for a room that is not encrypted.
     pub async fn join_unencrypted(&self, link: &KeyPair) -> Result<(), Error> {
-        let (name, salt) = (self.sender()?.name().into(), self.name_salt().await?);
+        let name = self.sender()?.name().into();
+        let salt = self.name_salt().await?;
         let operation = ChatOperation::RedeemTicket { name, encryption_key: salt, previous: Digest::ZERO };
         self.execute_plain(Some(link), &operation).await.map(drop)
     }

@@ -20,7 +20,9 @@ impl<R: Read + Seek> MeasuredFile<R> {
     /// Sets the attachment's digest and size from `source`, and rewinds `source`.
     pub(super) fn measure(attachment: &mut Attachment, mut source: R) -> Result<Self, Error> {
         let unreadable = |error: io::Error| unreadable_file(&attachment.name, &error);
-        let (mut hasher, mut size, mut chunk) = (Sha256::new(), 0, Vec::new());
+        let mut hasher = Sha256::new();
+        let mut size = 0;
+        let mut chunk = Vec::new();
         source.rewind().map_err(unreadable)?;
         while source.by_ref().take(BLOB_CHUNK_BYTES as u64).read_to_end(&mut chunk).map_err(unreadable)? > 0 {
             size += chunk.len() as u32;
@@ -34,7 +36,8 @@ impl<R: Read + Seek> MeasuredFile<R> {
             chunk.clear();
         }
         source.rewind().map_err(unreadable)?;
-        (attachment.file, attachment.size) = (Digest(hasher.finalize().into()), size);
+        attachment.file = Digest(hasher.finalize().into());
+        attachment.size = size;
         Ok(Self { source: source.take(size.into()), expected: attachment.file, hasher: Sha256::new() })
     }
 }

@@ -97,7 +97,8 @@ impl<'r> Pages<'r> {
 
     /// The first pass over a whole room. Nothing has to be counted, so few messages are decrypted.
     async fn scan_all(&mut self) -> Result<(), Error> {
-        let (mut next, mut seen) = (0, BTreeSet::new());
+        let mut next = 0;
+        let mut seen = BTreeSet::new();
         loop {
             let mut stored = self.fetch(next).await?;
             let Some(last) = stored.last() else { return Ok(()) };

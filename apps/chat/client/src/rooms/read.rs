@@ -28,7 +28,9 @@ impl Reader {
         limit: u64,
         mut inspect: impl FnMut(&EntryView),
     ) -> Result<(Timeline, u64, Sequence), Error> {
-        let (mut timeline, mut newest, mut found) = (Timeline::default(), None, 0);
+        let mut timeline = Timeline::default();
+        let mut newest = None;
+        let mut found = 0;
         loop {
             let (entries, next_index, sequence) = self.entries(room, (before, None), MAX_PAGE).await?;
             let newest = *newest.get_or_insert((next_index, sequence));
@@ -62,7 +64,8 @@ impl Reader {
             return Ok(find(latest));
         }
         let mut next = index - index % u64::from(MAX_PAGE);
-        let (end, mut found) = (next.saturating_add(MAX_PAGE.into()), None);
+        let end = next.saturating_add(MAX_PAGE.into());
+        let mut found = None;
         // Long messages spread the range over several pages, and stopping early would narrow it.
         while next < end {
             let (page, ..) =

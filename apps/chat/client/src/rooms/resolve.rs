@@ -185,7 +185,8 @@ impl ChatSession {
 
     /// Queries the replicas for the user with one of these names.
     async fn registered_key(&self, spellings: Vec<String>) -> Result<(PublicKey, String), Error> {
-        let (reader, mut unknown) = (self.reader().await?, None);
+        let reader = self.reader().await?;
+        let mut unknown = None;
         for name in spellings {
             match reader.query(&ChatQuestion::IdentityByName { name: name.clone() }).await {
                 Ok((ChatAnswer::Identity { identity }, _)) => {

@@ -19,8 +19,8 @@ pub async fn find_successor(
         return Ok(None);
     }
     let replicas = [replicas, &Invitation::replicas_in(link)].concat();
-    let (anchor, web_app) =
-        (Anchor::from_hints(&Invitation::hints_in(link)), Invitation::web_address_in(link));
+    let anchor = Anchor::from_hints(&Invitation::hints_in(link));
+    let web_app = Invitation::web_address_in(link);
     // A link that leads nowhere is reported later, as one for another chat.
     let found = Successor::find(dir, (cluster, anchor), &replicas, web_app.as_deref()).await.ok().flatten();
     match found {

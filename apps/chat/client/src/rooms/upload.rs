@@ -75,7 +75,8 @@ impl ChatSession {
         let measuring =
             move || MeasuredFile::measure(&mut attachment, source).map(|source| (attachment, source));
         let (attachment, source) = on_blocking_thread(measuring).await?;
-        let (name, size) = (escape_name(&attachment.name), attachment.size);
+        let name = escape_name(&attachment.name);
+        let size = attachment.size;
         self.require_newest_rules().await?;
         let is_encrypted = self.must_encrypt_file(room).await?;
         let upload = self.uploads()?.lock(&Digest::of_canonical(&(room, is_encrypted, &attachment)))?;
@@ -92,8 +93,11 @@ impl ChatSession {
         }
         let Attachment { name, media, width, height, text, reply, original_time, .. } = attachment;
         let mut file = BlobAttachment::new(BlobId::MIN, size, name, media);
-        (file.width, file.height, file.text, file.reply, file.original_time) =
-            (width, height, text, reply, original_time);
+        file.width = width;
+        file.height = height;
+        file.text = text;
+        file.reply = reply;
+        file.original_time = original_time;
         file.key = is_encrypted.then(FileKey::generate);
         let ChatOperation::PostContent { room, notify, .. } =
             self.compose(room.into(), &Content::Blob(file.clone())).await?
@@ -205,7 +209,8 @@ impl ChatSession {
         record: &mut UploadRecord,
         progress: Progress,
     ) -> Result<Sent, Error> {
-        let (reader, manifest) = (self.reader().await?, record.manifest()?);
+        let reader = self.reader().await?;
+        let manifest = record.manifest()?;
         if record.step != UploadStep::Saved {
             match reader.find_blob_message(&record.room, record.file.id).await {
                 Ok(Some(sent)) => return Ok(sent),
@@ -228,9 +233,11 @@ impl ChatSession {
             record.step = UploadStep::Reserved;
             upload.save_record(record)?;
         }
-        let (id, mut attempts) = (record.file.id, 1);
+        let id = record.file.id;
+        let mut attempts = 1;
         loop {
-            let (progress, access) = (Arc::clone(&progress), reader.blob_access(id).await?);
+            let progress = Arc::clone(&progress);
+            let access = reader.blob_access(id).await?;
             let uploading = reader.client().upload_blob(id, manifest.clone(), upload.open_blob()?, access);
             let certificate = uploading
                 .on_progress(move |sent, total| progress(sent, total))
@@ -277,8 +284,8 @@ async fn on_blocking_thread<T: Send + 'static>(
 /// Builds the unencrypted operation that posts an upload's message.
 fn post_operation(record: &UploadRecord, approvals: Vec<GivenApproval>) -> Result<ChatOperation, Error> {
     let content = Blob::new(Content::Blob(record.file.clone()).encode()).ok_or_else(unexpected_response)?;
-    let (notify, approvals) =
-        (BoundedVec::truncated(record.notify.clone()), BoundedVec::truncated(approvals));
+    let notify = BoundedVec::truncated(record.notify.clone());
+    let approvals = BoundedVec::truncated(approvals);
     Ok(ChatOperation::PostBlob { room: record.room.clone(), notify, content, id: record.file.id, approvals })
 }
 
@@ -290,7 +297,9 @@ impl Reader {
         };
         let Some(index) = index else { return Ok(None) };
         let entry = self.stored_entry(room, index).await?;
-        let (sequence, position, time_us) = (entry.sequence, entry.position, entry.time_us);
+        let sequence = entry.sequence;
+        let position = entry.position;
+        let time_us = entry.time_us;
         Ok(Some(Sent {
             answer: ChatAnswer::Posted { room: room.into(), index, sequence, position, time_us },
             sequence: self.block(sequence).unwrap_or(latest),

@@ -143,7 +143,8 @@ impl Device {
         (room, notify, content): (&str, BoundedVec<PublicKey, MAX_NOTIFIED>, &[u8]),
         plain: &ChatOperation,
     ) -> Result<Sent, Error> {
-        let (queue, attempts) = (session.queue()?, queued.attempts());
+        let queue = session.queue()?;
+        let attempts = queued.attempts();
         if !queue.unrejected(&attempts).is_empty() {
             self.skip_stale_replicas(session, room).await?;
         }
@@ -213,7 +214,8 @@ impl Device {
     ) -> Result<Option<Sent>, Error> {
         let Some(after) = attempts.iter().map(|attempt| attempt.after).min() else { return Ok(None) };
         let unrejected = queue.unrejected(attempts);
-        let (me, mut before) = (self.person().await?, None);
+        let me = self.person().await?;
+        let mut before = None;
         loop {
             let (entries, _, sequence) = self.reader.stored_entries(room, (before, None), MAX_PAGE).await?;
             let found =

@@ -56,7 +56,8 @@ impl EncryptedBatch {
     async fn encrypt_next(&self, session: &ChatSession) -> Result<Envelope, Error> {
         let device = Device::for_session(session).await?;
         let state = device.prepare_key(session, &self.room).await?;
-        let (mut operations, mut bytes) = (Vec::new(), OVERHEAD_BYTES);
+        let mut operations = Vec::new();
+        let mut bytes = OVERHEAD_BYTES;
         for mut planned in self.remaining.iter().take(MAX_OPERATIONS_PER_REQUEST).cloned() {
             if let ChatOperation::PostContent { content, .. } | ChatOperation::PostBlob { content, .. } =
                 &mut planned.operation
@@ -79,7 +80,8 @@ fn with_encrypted_files(
     planned: impl Iterator<Item = PlannedOperation>,
     room: &str,
 ) -> Result<VecDeque<PlannedOperation>, Error> {
-    let (mut all, mut pieces) = (VecDeque::new(), Vec::new());
+    let mut all = VecDeque::new();
+    let mut pieces = Vec::new();
     for one in planned {
         let mut content = match &one.operation {
             ChatOperation::PutPiece { data, .. } => {
@@ -98,7 +100,8 @@ fn with_encrypted_files(
         if let Some(Content::File(mut about)) = Content::read(&content) {
             let key = FileKey::generate();
             let stored = encrypt_file(&key, &mut about, &std::mem::take(&mut pieces))?;
-            let (file, size) = (about.file, u32::try_from(stored.len()).unwrap_or(u32::MAX));
+            let file = about.file;
+            let size = u32::try_from(stored.len()).unwrap_or(u32::MAX);
             for (piece, number) in stored.chunks(PIECE_BYTES).zip(0..) {
                 let data = Blob::new(piece.to_vec()).unwrap_or_default();
                 let operation = ChatOperation::PutPiece { room: room.into(), file, size, number, data };

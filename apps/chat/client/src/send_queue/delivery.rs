@@ -28,7 +28,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(1_200);
 fn needs_no_queue(operation: &ChatOperation, keyring: &Keyring) -> bool {
     use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostBlob, PostContent, RenameRoom};
     let Some(room) = operation.room() else { return true };
-    let (is_public, is_known) = (keyring.is_public(room), keyring.read(|data| data.rooms.contains_key(room)));
+    let is_public = keyring.is_public(room);
+    let is_known = keyring.read(|data| data.rooms.contains_key(room));
     match operation {
         CreateRoom { .. } => !(is_known && is_random_name(room)),
         Admit { .. } | CreateTicket { .. } => false,
@@ -87,7 +88,8 @@ impl ChatSession {
     /// saved. Call [`ChatSession::send_queued`] instead of sending it again.
     pub async fn send_without_deadline(&self, operation: &ChatOperation) -> Result<Sent, Error> {
         self.sender()?;
-        let (queue, keyring) = (self.queue()?, self.keyring()?);
+        let queue = self.queue()?;
+        let keyring = self.keyring()?;
         if queue.numbers().is_empty()
             && keyring.as_ref().is_none_or(|keyring| needs_no_queue(operation, keyring))
             && !self.must_wait(operation).await
@@ -106,7 +108,8 @@ impl ChatSession {
     /// Queues an operation, and waits for its outcome. A retryable error means that the operation
     /// was not sent and is not queued, so the caller can repeat the call.
     pub(crate) async fn send_through_queue(&self, operation: &ChatOperation) -> Result<Sent, Error> {
-        let (sender, queue) = (self.sender()?, self.queue()?);
+        let sender = self.sender()?;
+        let queue = self.queue()?;
         timeout(CONNECT_TIMEOUT, sender.client()).await.ok().transpose()?;
         let is_unresolved = operation.room().is_some_and(|room| self.is_unresolved(room));
         let queued = match queue.push(operation, is_unresolved, None) {
@@ -190,7 +193,9 @@ impl ChatSession {
     /// Tries to send the operations before position `end`. Returns once those that `next` must
     /// follow are sent, or all of them if `next` is `None`.
     async fn send_before(&self, queue: &QueueDir, end: u64, next: Option<&Scope>) -> Result<(), Error> {
-        let (mut numbers, mut reported, mut attempted) = (queue.numbers(), BTreeSet::new(), BTreeMap::new());
+        let mut numbers = queue.numbers();
+        let mut reported = BTreeSet::new();
+        let mut attempted = BTreeMap::new();
         numbers.retain(|number| *number < end);
         loop {
             let mut left: Vec<Scope> = Vec::new();

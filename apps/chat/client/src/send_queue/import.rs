@@ -176,10 +176,12 @@ impl<'a> Importer<'a> {
         let blobs = BlobSender { pipeline: &pipeline, room, mode, paths: &self.paths, reservation };
         blobs.release(&mut outcome).await?;
         let steps = steps_of(plan);
-        let (total, mut done) = (steps.iter().map(Step::operations).sum(), 0);
+        let total = steps.iter().map(Step::operations).sum();
+        let mut done = 0;
         let mut on_progress = move |done| on_progress(done, total);
         for step in steps {
-            let (size, on_progress) = (step.operations(), &mut on_progress);
+            let size = step.operations();
+            let on_progress = &mut on_progress;
             on_progress(done);
             match step {
                 Step::Requests(envelopes) => {
@@ -218,7 +220,9 @@ impl Step {
 
 /// Splits a plan's requests at the messages that have a blob.
 fn steps_of(plan: ImportPlan) -> Vec<Step> {
-    let (mut blobs, mut steps, mut envelopes) = (plan.blobs().clone(), Vec::new(), Vec::new());
+    let mut blobs = plan.blobs().clone();
+    let mut steps = Vec::new();
+    let mut envelopes = Vec::new();
     let packed = |operations: Vec<_>| (!operations.is_empty()).then_some(Envelope { operations });
     for envelope in plan.envelopes() {
         let mut operations = Vec::new();
@@ -270,7 +274,9 @@ async fn send_unencrypted(
     mut on_progress: impl FnMut(usize),
 ) -> Result<(), Error> {
     let first = Nonce(outcome.requests + 1);
-    let (mut in_flight, mut done, mut operations_done) = (VecDeque::new(), 0, 0);
+    let mut in_flight = VecDeque::new();
+    let mut done = 0;
+    let mut operations_done = 0;
     while let Some(oldest) = envelopes.get(done) {
         on_progress(operations_done);
         while in_flight.len() < window && done + in_flight.len() < envelopes.len() {

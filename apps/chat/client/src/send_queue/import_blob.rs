@@ -43,8 +43,10 @@ impl BlobSender<'_> {
     ) -> Result<(), Error> {
         let Attachment { size, name, media, width, height, text, .. } = blob.file.about.clone();
         let mut file = BlobAttachment::new(BlobId::MIN, size, name, media);
-        (file.width, file.height, file.text, file.original_time) =
-            (width, height, text, Some(blob.original_time));
+        file.width = width;
+        file.height = height;
+        file.text = text;
+        file.original_time = Some(blob.original_time);
         file.key = (self.mode == ImportMode::Encrypted).then(FileKey::generate);
         let plaintext = self.read(&blob.file).map_err(|error| unreadable_file(&file.name, &error))?;
         let (manifest, stored) = encode_blob(&file, &plaintext)
@@ -52,7 +54,8 @@ impl BlobSender<'_> {
         drop(plaintext);
 
         let signer = self.pipeline.signer(&planned.nick).ok_or_else(unexpected_response)?;
-        let (reader, digest) = (self.pipeline.chat.reader().await?.signed_by(signer), manifest.digest());
+        let reader = self.pipeline.chat.reader().await?.signed_by(signer);
+        let digest = manifest.digest();
         if let Some(cancellation) = reader.blob_cancellation(self.room, digest).await? {
             files::replace(&self.reservation, &encode(&(&planned.nick, cancellation)))?;
         }
@@ -86,8 +89,8 @@ impl BlobSender<'_> {
                 certificate.approvals().iter().cloned().map(GivenApproval::from).collect(),
             ),
         };
-        let (post, before) =
-            (Envelope { operations: vec![PlannedOperation { operation, ..planned }] }, outcome.posted);
+        let post = Envelope { operations: vec![PlannedOperation { operation, ..planned }] };
+        let before = outcome.posted;
         send_envelopes(self.pipeline, (self.room, self.mode), vec![post], outcome, |_| {}).await?;
         if outcome.posted == before {
             return self.release(outcome).await;
@@ -142,7 +145,9 @@ impl BlobSender<'_> {
 
 /// Returns a blob's manifest and its bytes, or `None` if the file is too large.
 fn encode_blob(file: &BlobAttachment, plaintext: &[u8]) -> Option<(Manifest, Vec<u8>)> {
-    let (layout, mut manifest, mut stored) = (file.layout()?, ManifestBuilder::new(), Vec::new());
+    let layout = file.layout()?;
+    let mut manifest = ManifestBuilder::new();
+    let mut stored = Vec::new();
     for number in 0..layout.chunk_count() {
         let chunk = layout.encode_chunk(number, plaintext.get(layout.plaintext_range(number))?.to_vec())?;
         manifest.update(&chunk).ok()?;

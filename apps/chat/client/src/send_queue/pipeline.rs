@@ -60,7 +60,8 @@ impl<'a> Pipeline<'a> {
         key: Arc<KeyPair>,
         by_nick: BTreeMap<String, Arc<KeyPair>>,
     ) -> Result<Self, Error> {
-        let (client, session) = (chat.client().await?, key.public_key());
+        let client = chat.client().await?;
+        let session = key.public_key();
         let domain = Domain::clients(&client.committee().committee.cluster_id());
         let client = client.open(key, Some(Nonce(1))).await?;
         Ok(Self { chat, client, signers: Arc::new(Signers { session, domain, by_nick }) })

@@ -127,7 +127,8 @@ impl ChatSession {
         let me = Identities::of(&self.dir).key_if_any(self.name.as_deref())?;
         let mut reader = self.bare_reader(me.map(|(_, keys)| keys)).await?;
         reader.clusters = self.clusters()?.into();
-        (reader.keyring, reader.decryption) = (self.keyring()?, Arc::clone(&self.decryption));
+        reader.keyring = self.keyring()?;
+        reader.decryption = Arc::clone(&self.decryption);
         reader.profile_cache = Arc::clone(&self.profile_cache);
         if reader.keys.is_none() && reader.is_invitation_only().await? {
             let committee = &reader.client.committee().committee;
@@ -177,8 +178,8 @@ impl ChatSession {
         if self.keyring.get().is_none()
             && let Some(path) = self.user_file_if_any(KEYRING)?
         {
-            let (cluster, frontend) =
-                (self.dir.committee()?.committee.cluster_id(), Arc::clone(&self.frontend));
+            let cluster = self.dir.committee()?.committee.cluster_id();
+            let frontend = Arc::clone(&self.frontend);
             let _ = self
                 .keyring
                 .set(Arc::new(Keyring::open(path, cluster, move |notice| frontend.notice(notice))?));

@@ -107,8 +107,9 @@ impl ChatSession {
         self.dir.committee_path()?;
         let identity = self.identity()?;
         let person = self.stored_person().unwrap_or(identity.keys.public_key());
-        let (frontend, keyring, queue) =
-            (Arc::clone(&self.frontend), self.keyring()?, self.user_file(UNSENT)?);
+        let frontend = Arc::clone(&self.frontend);
+        let keyring = self.keyring()?;
+        let queue = self.user_file(UNSENT)?;
         let user = identity.name.clone();
         let on_event = move |event: OutboxEvent<'_>| match event {
             OutboxEvent::Delivered { operation, outcome, waited } if waited >= REPORT_AFTER => {
@@ -198,7 +199,8 @@ impl ChatSession {
     pub(super) fn explain(&self, error: Error) -> Error {
         let Some(sender) = self.sender.get() else { return error };
         if error.is_queued() {
-            let (directory, user) = (self.dir.path().into(), sender.name().into());
+            let directory = self.dir.path().into();
+            let user = sender.name().into();
             return error.with_remedy(Remedy::SendQueued {
                 directory,
                 user,

@@ -17,7 +17,8 @@ impl Reader {
     /// Returns the visible rooms other than direct messages, ordered by name.
     pub async fn visible_rooms(&self) -> Result<Vec<RoomView>, Error> {
         let as_key = self.person().await?;
-        let (mut found, mut after) = (Vec::new(), None);
+        let mut found = Vec::new();
+        let mut after = None;
         loop {
             let query = ChatQuestion::Rooms { as_key, after, limit: MAX_PAGE };
             let (ChatAnswer::Rooms { rooms, next }, _) = self.query(&query).await? else {
@@ -33,7 +34,9 @@ impl Reader {
 
     /// Returns all members of a room, ordered by key, and all banned people.
     pub async fn members(&self, room: &str) -> Result<(Vec<PersonInRoom>, Vec<BannedPerson>), Error> {
-        let (mut found, mut all_banned, mut after) = (Vec::new(), Vec::new(), None);
+        let mut found = Vec::new();
+        let mut all_banned = Vec::new();
+        let mut after = None;
         loop {
             let query = ChatQuestion::People { room: room.into(), after, limit: MAX_PAGE };
             after = match self.query(&query).await {
@@ -44,7 +47,8 @@ impl Reader {
                 }
                 // Rules version 1 has no roles, so fall back to the older query.
                 Err(error) if error.is_rejection() && self.has_first_rules().await? => {
-                    let (room, reader) = (room.into(), self.key());
+                    let room = room.into();
+                    let reader = self.key();
                     let query = ChatQuestion::Members { room, reader, after, limit: MAX_PAGE };
                     let (ChatAnswer::Members { members, next }, _) =
                         query_unsigned(&self.client, &query).await?

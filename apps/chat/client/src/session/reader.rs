@@ -74,7 +74,8 @@ impl Reader {
         frontend: Arc<dyn Frontend>,
     ) -> Self {
         let cluster = client.committee().committee.cluster_id();
-        let (clients, clusters) = (Domain::clients(&cluster), [cluster].into());
+        let clients = Domain::clients(&cluster);
+        let clusters = [cluster].into();
         Self {
             client,
             keys,
@@ -149,7 +150,8 @@ impl Reader {
         if let Some(keys) = &self.keys {
             return Some(query.signed(&**keys, &self.clients, queried_at));
         }
-        let (committee, replica_key) = (&self.client.committee().committee, self.replica_key.as_ref()?);
+        let committee = &self.client.committee().committee;
+        let replica_key = self.replica_key.as_ref()?;
         query.vouched(|statement| GivenApproval::by(committee, replica_key, queried_at, statement))
     }
 
@@ -159,7 +161,8 @@ impl Reader {
         id: BlobId,
     ) -> Result<impl Fn() -> Vec<u8> + Send + Sync + use<>, Error> {
         // If the local clock is behind the chat's time, its signatures would count as expired.
-        let (reader, behind_us) = (self.clone(), self.time().await?.0.saturating_sub(now_us()));
+        let reader = self.clone();
+        let behind_us = self.time().await?.0.saturating_sub(now_us());
         Ok(move || {
             let query = ChatQuestion::Blob { id };
             reader.signed(&query, WallTime(now_us().saturating_add(behind_us))).unwrap_or(query).encode()

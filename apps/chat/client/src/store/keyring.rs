@@ -283,7 +283,8 @@ impl Keyring {
         cluster: Digest,
         on_notice: impl Fn(&Notice) + Send + Sync + 'static,
     ) -> Result<Self, Error> {
-        let (is_unsaved, on_notice) = (AtomicBool::new(false), Box::new(on_notice));
+        let is_unsaved = AtomicBool::new(false);
+        let on_notice = Box::new(on_notice);
         let keyring = Self { path, cluster, data: Mutex::default(), is_unsaved, on_notice };
         keyring.reload()?;
         Ok(keyring)

@@ -20,7 +20,8 @@ pub(crate) struct PinRecord {
 impl PinRecord {
     /// Forgets the pins after a move, because the notebook may be older in the new cluster too.
     pub(super) fn forget(&mut self) {
-        (self.next, self.set) = (0, Hex::default());
+        self.next = 0;
+        self.set = Hex::default();
     }
 }
 

@@ -108,8 +108,8 @@ impl QueueDir {
             return Err(Error::new(ErrorKind::QueueFull, message).with_remedy(Remedy::CheckCluster));
         }
         let number = numbers.last().map_or(0, |last| last.saturating_add(1)).max(now_us());
-        let (draft, path) =
-            (self.0.join(format!("{}.new", std::process::id())), self.0.join(number.to_string()));
+        let draft = self.0.join(format!("{}.new", std::process::id()));
+        let path = self.0.join(number.to_string());
         let _ = fs::remove_file(&draft);
         let write = || {
             let mut file = File::options().append(true).create_new(true).unix_mode(0o600).open(&draft)?;

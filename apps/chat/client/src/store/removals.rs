@@ -105,7 +105,8 @@ impl Keyring {
         plan: &RotationPlan,
     ) -> Result<(), Error> {
         let (last, mut gone) = self.read(|data| data.removals.undone(room, checked, Some(plan)));
-        let (count, roster) = (gone.len(), plan.roster());
+        let count = gone.len();
+        let roster = plan.roster();
         let has_old_link =
             self.read(|data| roster.links.iter().any(|link| data.removals.links.contains(&link.to_hex())));
         gone.retain(|person| has_old_link || roster.seat(person).is_some());

@@ -173,7 +173,9 @@ impl Keyring {
                 known.name = Some(tagged(name, old, TAG_DIGITS));
             }
             let new = data.room(&room);
-            (new.name, new.is_own, new.is_typed) = (Some(name.clone()), true, true);
+            new.name = Some(name.clone());
+            new.is_own = true;
+            new.is_typed = true;
             new.update_title(&TitleEntry { number: 1, title }, 0);
         })?;
         Ok(room)

@@ -175,7 +175,8 @@ impl LockedUpload {
     fn write_blob(&self, file: &BlobAttachment, mut source: impl Read) -> Result<Manifest, Error> {
         let cannot_write = |error| files::cannot("write to", &self.path, &error);
         let too_large = || Error::invalid_input("the file is too large for a blob. Make it smaller first");
-        let (layout, mut manifest) = (file.layout().ok_or_else(too_large)?, ManifestBuilder::new());
+        let layout = file.layout().ok_or_else(too_large)?;
+        let mut manifest = ManifestBuilder::new();
         self.blob.set_len(0).and_then(|()| (&self.blob).rewind()).map_err(cannot_write)?;
         for chunk in 0..layout.chunk_count() {
             let mut plaintext = vec![0; layout.plaintext_range(chunk).len()];

@@ -103,7 +103,8 @@ impl Chain {
         if !received.second.iter().all(is_same) {
             return Err(unsigned);
         }
-        let (signer, second) = (received.signed.author, received.second.as_ref().map(|second| second.author));
+        let signer = received.signed.author;
+        let second = received.second.as_ref().map(|second| second.author);
         let refused = DeviceChainError::Refused(list.number);
         if let Some((id, _)) = self.history.get(list.number as usize) {
             return if *id == list.id(&signer, second.as_ref()) { Ok(()) } else { Err(refused) };
@@ -140,7 +141,8 @@ impl Chain {
         if version == device.version && key != device.encryption_key {
             return Err(DeviceChainError::FalseKey);
         }
-        (device.encryption_key, device.version) = (key, version);
+        device.encryption_key = key;
+        device.version = version;
         Ok(())
     }
 

@@ -271,7 +271,8 @@ impl DeviceState {
                 return Err(DeviceRefusal::NoVote);
             }
         }
-        let (older, younger) = (signer.age.min(second.age), signer.age.max(second.age));
+        let older = signer.age.min(second.age);
+        let younger = signer.age.max(second.age);
         Ok(chooses("list-younger-counts", younger, older))
     }
 
@@ -320,6 +321,8 @@ impl DeviceState {
         head.votes.extend(vote.map(|age| RecoveryOverride { list: list.number, time, age }));
         head.listed = list.keys().map(|(listed, _)| listed.key).collect();
         head.listed.sort_unstable();
-        (head.number, head.id, head.time) = (list.number, list.id(&signer, second.as_ref()), time);
+        head.number = list.number;
+        head.id = list.id(&signer, second.as_ref());
+        head.time = time;
     }
 }

@@ -258,7 +258,9 @@ impl Content {
                 ..file
             })),
             Some(Self::Blob(file)) => {
-                let (name, media, text) = (cut(&file.name), cut(&file.media), cut(&file.text));
+                let name = cut(&file.name);
+                let media = cut(&file.media);
+                let text = cut(&file.text);
                 encode(&Self::Blob(BlobAttachment { name, media, text, ..file }))
             }
             _ => bytes.first().copied().into_iter().collect(),

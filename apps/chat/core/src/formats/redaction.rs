@@ -70,7 +70,8 @@ pub(crate) fn redact(answer: Answer) -> Answer {
                 message.replace_range(first..=last, NO_NAME);
             }
             if let Some(at) = message.find(KEY_PREFIX) {
-                let (from, to) = (at + KEY_PREFIX.len(), at + KEY_PREFIX.len() + 64);
+                let from = at + KEY_PREFIX.len();
+                let to = at + KEY_PREFIX.len() + 64;
                 if message.get(from..to).and_then(PublicKey::from_hex).is_some() {
                     message.replace_range(at..to, NO_KEY);
                 }

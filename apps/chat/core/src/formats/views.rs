@@ -109,8 +109,8 @@ impl EntryView {
     /// `MessageBlob` query. A reader presents it to obtain the entry's receipt.
     #[must_use]
     pub fn blob_payload(&self, room: &str, id: BlobId, approvals: Vec<GivenApproval>) -> Vec<u8> {
-        let (notify, approvals) =
-            (BoundedVec::truncated(self.notify.clone()), BoundedVec::truncated(approvals));
+        let notify = BoundedVec::truncated(self.notify.clone());
+        let approvals = BoundedVec::truncated(approvals);
         let content = Blob::new(self.content.clone()).unwrap_or_default();
         ChatOperation::PostBlob { room: room.into(), notify, content, id, approvals }.encode()
     }

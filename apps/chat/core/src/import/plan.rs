@@ -249,7 +249,8 @@ impl ImportPlan {
 
     /// Adds the operations that upload a file, which must precede the file's message.
     fn store(&mut self, nick: &str, sent: &LoggedFile) {
-        let (file, size) = (sent.about.file, sent.about.size);
+        let file = sent.about.file;
+        let size = sent.about.size;
         self.inline_bytes += sent.bytes.len();
         for (piece, number) in sent.bytes.chunks(PIECE_BYTES).zip(0u16..) {
             let data = Blob::new(piece.to_vec()).unwrap_or_default();

@@ -59,6 +59,7 @@ pub(super) fn of_message(room: &LoadedRoom, index: u64, state: Records<'_>) -> R
 }
 
 pub(super) fn storage(state: Records<'_>) -> Result {
-    let (quota, used) = (state.storage_quota()?, state.usage(&rows::total_usage())?);
+    let quota = state.storage_quota()?;
+    let used = state.usage(&rows::total_usage())?;
     Ok(ChatAnswer::Storage { quota, used, capacities: state.capacities()? })
 }

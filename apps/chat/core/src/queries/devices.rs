@@ -47,7 +47,8 @@ fn check_is_person(caller: Caller, state: Records<'_>) -> std::result::Result<()
 
 pub(super) fn lists(caller: Caller, asked: &[ListsAfter], state: Records<'_>) -> Result {
     check_is_person(caller, state)?;
-    let (mut people, mut bytes) = (Vec::new(), 0);
+    let mut people = Vec::new();
+    let mut bytes = 0;
     for &ListsAfter { person, after } in asked {
         state.identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
         let head = state.list_head(&person)?;
@@ -81,7 +82,8 @@ pub(super) fn lists(caller: Caller, asked: &[ListsAfter], state: Records<'_>) ->
 pub(super) fn mine(caller: Caller, state: Records<'_>) -> Result {
     let key = caller.1.ok_or(Refusal::SignatureMissing)?;
     let device = state.device(&key)?.ok_or(Refusal::NotRegistered)?;
-    let (person, standing) = (device.person, device.standing());
+    let person = device.person;
+    let standing = device.standing();
     let listing = state.devices_of(&person)?;
     // A key with no recorded use is reported as last used at the user's registration or the last
     // rules upgrade, whichever is later.
@@ -89,7 +91,9 @@ pub(super) fn mine(caller: Caller, state: Records<'_>) -> Result {
     let earliest = identity.since.max(state.rules()?.since);
     let used =
         listing.keys.iter().map(|listed| KeyUsed { key: listed.key, time_us: listed.used.max(earliest).0 });
-    let (name, number, ballots) = (identity.name, listing.number, state.ballots(&person)?);
+    let name = identity.name;
+    let number = listing.number;
+    let ballots = state.ballots(&person)?;
     Ok(ChatAnswer::MyDevices {
         own: OwnDevices { person, name, standing, number, used: used.collect(), ballots },
     })
@@ -103,7 +107,8 @@ pub(super) fn offer(caller: Caller, key: &PublicKey, state: Records<'_>) -> Resu
             && (offer.answer.is_some() || now < offer.until)
     });
     let Some(offer) = offer else { return Ok(ChatAnswer::Offer { offer: None }) };
-    let (person, name) = (offer.person, state.name_of(&offer.person)?);
+    let person = offer.person;
+    let name = state.name_of(&offer.person)?;
     let view = OfferView { person, name, by: offer.by, until_us: offer.until.0, answer: offer.answer };
     Ok(ChatAnswer::Offer { offer: Some(view) })
 }

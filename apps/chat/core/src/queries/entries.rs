@@ -11,7 +11,8 @@ use std::collections::BTreeMap;
 pub(super) fn page(room: &LoadedRoom, window: &Window, state: Records<'_>) -> Result {
     let next_index = room.record.next_index;
     let mut reader = EntryReader::new(state);
-    let (mut entries, mut bytes) = (Vec::new(), 0);
+    let mut entries = Vec::new();
+    let mut bytes = 0;
     for index in window.indices(next_index) {
         let entry = reader.read(&room.name, index)?;
         bytes += entry.content.len();

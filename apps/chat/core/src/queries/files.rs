@@ -18,7 +18,8 @@ pub(super) fn pieces(
     let stored: Option<StoredFile> = state.load(&keys::file(&room.name, author, file))?;
     // A partly uploaded file is reported as missing.
     let stored = stored.filter(|stored| stored.pieces == stored.piece_count()).ok_or(Refusal::NoSuchFile)?;
-    let (mut data, mut next) = (Vec::new(), from);
+    let mut data = Vec::new();
+    let mut next = from;
     while next < stored.pieces && data.len() + PIECE_BYTES <= PAGE_BYTES_MAX {
         let piece = state.0.get(&keys::piece(&room.name, author, file, next));
         data.extend(piece.ok_or(Refusal::StateDamaged)?);

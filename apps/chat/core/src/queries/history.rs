@@ -21,7 +21,8 @@ impl Window {
     /// Returns the requested indices, ascending from `after` if it is given, and otherwise
     /// descending from `before`.
     pub(super) fn indices(&self, next_index: u64) -> Box<dyn Iterator<Item = u64>> {
-        let (end, limit) = (self.before.unwrap_or(u64::MAX).min(next_index), self.limit as usize);
+        let end = self.before.unwrap_or(u64::MAX).min(next_index);
+        let limit = self.limit as usize;
         match self.after {
             // `u64::MAX` means "before the first message", and wraps around to 0.
             Some(after) => Box::new((after.wrapping_add(1)..end).take(limit)),
@@ -50,7 +51,8 @@ pub(super) fn index_at(name: String, sequence: Sequence, state: Records<'_>) -> 
     let room = state.room(&name)?;
     // Block numbers never decrease within a room, so a binary search finds the first message in or
     // after the given block.
-    let (mut low, mut high) = (0, room.next_index);
+    let mut low = 0;
+    let mut high = room.next_index;
     while low < high {
         let middle = low + (high - low) / 2;
         if state.message(&name, middle)?.sequence < sequence {

@@ -51,7 +51,8 @@ fn view(
 pub(super) fn get_one(caller: Caller, key: &PublicKey, state: Records<'_>) -> Result {
     let mut ticket = status(key, state)?;
     if ticket.state != InvitationState::Open || caller.0 != Some(*key) {
-        (ticket.room, ticket.by) = (None, None);
+        ticket.room = None;
+        ticket.by = None;
     }
     Ok(ChatAnswer::Ticket { ticket })
 }

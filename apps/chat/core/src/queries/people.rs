@@ -14,7 +14,8 @@ const RESTRICTED_MAX: usize = 500;
 const ROOMMATES_MAX: usize = 5000;
 
 pub(super) fn of_room(room: &LoadedRoom, after: Option<PublicKey>, limit: u32, state: Records<'_>) -> Result {
-    let (name, now) = (&room.name, state.time()?);
+    let name = &room.name;
+    let now = state.time()?;
     let from = keys::after_member(name, after.as_ref());
     let pairs = state.0.range(&from, &keys::end_of_members(name), limit as usize);
     let is_last = pairs.len() < limit as usize;

@@ -56,7 +56,8 @@ pub(super) fn answer(caller: Caller, query: ChatQuestion, state: Records<'_>) ->
 /// Returns the encryption status of rooms. The holder of a valid link may query it too, because
 /// joining requires the newest rotation's ID. The status does not reveal the roster.
 fn seals(caller: Caller, rooms: Vec<String>, state: Records<'_>) -> Result {
-    let (invited_to, now) = (caller.0.map_or(Ok(None), |key| opened_by(&key, state))?, state.time()?);
+    let invited_to = caller.0.map_or(Ok(None), |key| opened_by(&key, state))?;
+    let now = state.time()?;
     let mut seals = Vec::new();
     for room in rooms {
         let (name, member) = match caller.load_room(&room, state) {
@@ -91,7 +92,8 @@ fn roster(room: &str, state: Records<'_>) -> Result {
 
 fn rotations(room: &str, after: u64, reader: &PublicKey, state: Records<'_>) -> Result {
     let newest = state.head(room)?.map_or(0, |head| head.number);
-    let (mut rotations, mut bytes) = (Vec::new(), 0);
+    let mut rotations = Vec::new();
+    let mut bytes = 0;
     for number in (after.saturating_add(1)..=newest).take(MAX_PAGE as usize) {
         let row = state.0.get(&rows::rotation(room, number)).ok_or(Refusal::StateDamaged)?;
         bytes += row.len();
@@ -106,8 +108,8 @@ fn rotations(room: &str, after: u64, reader: &PublicKey, state: Records<'_>) -> 
 }
 
 fn shares(room: &str, after: u64, reader: &PublicKey, state: Records<'_>) -> Result {
-    let (from, to) =
-        (rows::share(room, reader, after.saturating_add(1)), rows::share(room, reader, u64::MAX));
+    let from = rows::share(room, reader, after.saturating_add(1));
+    let to = rows::share(room, reader, u64::MAX);
     let shares =
         state.0.range(&from, &to, PAGE_BYTES_MAX / MAX_SHARE_BYTES).into_iter().map(|(row, sealed)| {
             let number = row.last_chunk().copied().map(u64::from_be_bytes).ok_or(Refusal::StateDamaged)?;

@@ -104,7 +104,8 @@ fn subscribers(
 /// key ranges, so its cost depends only on the smaller of them.
 fn subscribed_members(room: &str, state: Records<'_>) -> Result<Vec<PublicKey>, Refusal> {
     let first = |from: &[u8], to: &[u8]| state.0.range(from, to, 1).pop().map(|(key, _)| key);
-    let (mut found, mut from) = (Vec::new(), keys::after_member(room, None));
+    let mut found = Vec::new();
+    let mut from = keys::after_member(room, None);
     while let Some(key) = first(&from, &keys::end_of_members(room)) {
         let member = keys::member_key(room, &key).ok_or(Refusal::StateDamaged)?;
         let Some(key) = first(&keys::subscriptions_of(&member), &keys::end_of_subscriptions()) else { break };

@@ -52,13 +52,16 @@ pub(super) fn mine(caller: Caller, seen: &[ReadMark], limit: u32, state: Records
     by_time.sort_by(|(time, name, _), (other, next, _)| (time, name).cmp(&(other, next)));
     let seen: BTreeMap<&str, u64> = seen.iter().map(|mark| (mark.room.as_str(), mark.next)).collect();
     let mut summaries = Summaries::new(Some(reader), state);
-    let (mut rooms, mut others, mut bytes) = (Vec::new(), Vec::new(), 0);
+    let mut rooms = Vec::new();
+    let mut others = Vec::new();
+    let mut bytes = 0;
     for (_, name, room) in by_time {
         if rooms.len() == limit as usize || bytes > PAGE_BYTES_MAX {
             others.push(name);
             continue;
         }
-        let (next, staff) = (seen.get(name.as_str()).copied(), state.staff(&name, &room)?);
+        let next = seen.get(name.as_str()).copied();
+        let staff = state.staff(&name, &room)?;
         let summary = summaries.of(&LoadedRoom { name, record: room, staff }, next)?;
         bytes += encode(&summary).len();
         rooms.push(summary);
@@ -114,8 +117,10 @@ impl<'a> Summaries<'a> {
     }
 
     fn of(&mut self, room: &LoadedRoom, seen: Option<u64>) -> Outcome<RoomSummary> {
-        let (record, name) = (&room.record, &room.name);
-        let (mut role, mut limits) = (None, Limits::default());
+        let record = &room.record;
+        let name = &room.name;
+        let mut role = None;
+        let mut limits = Limits::default();
         if let Some(reader) = self.reader {
             limits = self.state.limits(name, &reader)?;
             role = self.state.member(name, &reader)?.map(|_| room.staff.role(&reader));
@@ -175,7 +180,8 @@ impl<'a> Summaries<'a> {
     /// Counts the messages by other users in `range`, and how many of them mention the caller. Once
     /// the read budget is exhausted, every remaining entry counts as unread.
     fn unread(&mut self, room: &str, range: std::ops::Range<u64>) -> Outcome<(u32, u32)> {
-        let (mut unread, mut mentions) = (0, 0);
+        let mut unread = 0;
+        let mut mentions = 0;
         for index in range.clone() {
             if self.left == 0 {
                 let rest = u32::try_from(range.end - index).unwrap_or(UNREAD_MAX);

@@ -39,7 +39,8 @@ fn user_of(key: &PublicKey, state: Records<'_>) -> std::result::Result<PublicKey
 
 /// G84: lists the profiles whose revisions are above `after`.
 fn profiles(after: u64, state: Records<'_>) -> Result {
-    let (from, end) = (keys::profile(after.saturating_add(1)), keys::profile(u64::MAX));
+    let from = keys::profile(after.saturating_add(1));
+    let end = keys::profile(u64::MAX);
     let rows = state.0.range(&from, &end, MAX_PAGE as usize);
     let profiles = rows.iter().map(|(_, row)| record(row)).collect::<std::result::Result<_, _>>()?;
     Ok(ChatAnswer::Profiles { profiles, newest: state.newest_revision()? })
@@ -56,7 +57,8 @@ fn twins(state: Records<'_>) -> Result {
 fn poll(room: &str, index: u64, after: u64, state: Records<'_>) -> Result {
     let stored = state.poll(room, index)?;
     let mut reader = EntryReader::new(state);
-    let (from, end) = (keys::vote(room, index, after.saturating_add(1)), keys::vote(room, index, u64::MAX));
+    let from = keys::vote(room, index, after.saturating_add(1));
+    let end = keys::vote(room, index, u64::MAX);
     let rows = state.0.range(&from, &end, MAX_PAGE as usize);
     let votes = rows.iter().map(|(_, row)| reader.read(room, record(row)?));
     let votes = votes.collect::<std::result::Result<_, _>>()?;

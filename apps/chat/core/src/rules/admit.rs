@@ -84,7 +84,8 @@ pub(super) fn guest(
     (name, previous): (&str, Digest),
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
-    let (Opens::Room { room, first_key, .. }, person) = (opens, context.author);
+    let Opens::Room { room, first_key, .. } = opens;
+    let person = context.author;
     let Some(head) = state.read().head(room)? else {
         return if previous == Digest::ZERO { Ok(()) } else { Err(Refusal::Seal(SealRefusal::NotSealed)) };
     };
@@ -143,7 +144,8 @@ fn keep(
     if head.admissions == MAX_ADMISSIONS {
         return Err(Refusal::Seal(SealRefusal::KeyOutdated));
     }
-    let (signed, list) = (acting.signed()?.clone(), state.read().devices_of(&person)?.number);
+    let signed = acting.signed()?.clone();
+    let list = state.read().devices_of(&person)?.number;
     // An admission that clients cannot verify would block the room permanently.
     signed.verify().ok_or(Refusal::BadOperation("signed invitation"))?;
     if !injected_bugs::is_on("kept-admissions") {

@@ -39,7 +39,8 @@ pub(super) fn reserve(
     let Context { author, sequence, position, time, .. } = *context;
     let expires = WallTime(time.0.saturating_add(DAY_US));
     let blob = StoredBlob { room: room.name, author, size, status: BlobStatus::Reserved { expires } };
-    let (bytes, quota) = (blob.charged_bytes(), state.read().storage_quota()?);
+    let bytes = blob.charged_bytes();
+    let quota = state.read().storage_quota()?;
     charge(&author, bytes, quota, state)?;
     quota::count_for_author(context, QuotaKind::ReservedBytes, (bytes, RESERVED_BYTES_A_DAY), state)?;
     let id = BlobId::new(sequence, position, digest);
@@ -164,7 +165,8 @@ pub(super) fn post(
     attached: &MessageBlob,
     state: &mut Writer<'_, '_>,
 ) -> Result {
-    let (id, room) = (attached.id, state.read().load_room(typed)?);
+    let id = attached.id;
+    let room = state.read().load_room(typed)?;
     let blob = state.read().blob(id)?.filter(|blob| {
         injected_bugs::requires("blob-author", blob.author == context.author)
             && injected_bugs::requires("blob-room", blob.room == room.name)

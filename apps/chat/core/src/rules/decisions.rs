@@ -119,7 +119,8 @@ fn release_files(
             released_bytes += blob.charged_bytes();
         }
     }
-    let (key, next) = (keys::unfinished_decision(statement), found.get(BLOBS_AT_ONCE));
+    let key = keys::unfinished_decision(statement);
+    let next = found.get(BLOBS_AT_ONCE);
     match next {
         Some((next, _)) => state.save(&key, &Remaining { from: id_of(next)?, ..remaining }),
         None => state.0.delete(&key),
@@ -129,7 +130,8 @@ fn release_files(
 
 /// G69: makes the context's author the lobby's only owner.
 fn transfer_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<ChatAnswer> {
-    let (person, mut lobby) = (context.author, state.read().load_room(LOBBY)?);
+    let person = context.author;
+    let mut lobby = state.read().load_room(LOBBY)?;
     if state.read().member(&lobby.name, &person)?.is_none() {
         // A user may have created a private room with this name under rules version 1.
         if lobby.record.access != Access::Public {

@@ -24,7 +24,8 @@ pub(super) fn apply(
         return Err(Refusal::Device(DeviceRefusal::NextVersion(next)));
     }
     quota::count(context, (QuotaKind::EncryptionKeys, &acting.device.0), (1, KEYS_A_DAY), state)?;
-    (device.known.encryption_key, device.known.version) = (key, version);
+    device.known.encryption_key = key;
+    device.known.version = version;
     state.save(&keys::device(&acting.device), &device);
     state.save(&keys::of_devices(DeviceRecordKind::EncryptionKey, &acting.device), signed);
     Ok(ChatAnswer::EncryptionKeySet { version })

@@ -100,7 +100,8 @@ pub(super) fn redeem(
     {
         return Err(Refusal::BadOperation("operation"));
     }
-    let (key, person) = (context.author, context.session);
+    let key = context.author;
+    let person = context.session;
     let context = &Context { author: person, ..*context };
     if let Some(owner_invitation) = state.read().owner_invitation(&key)? {
         return owners::take(context, (key, owner_invitation), name, state);

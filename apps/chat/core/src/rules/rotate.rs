@@ -63,7 +63,9 @@ pub(super) fn apply(context: &Context, offered: &Fields<'_>, state: &mut Writer<
         }
         None => seal(context, &mut room, &next, state)?,
     };
-    let (number, id, keys) = (last.number + 1, header.id(), next.readers.len() as u64);
+    let number = last.number + 1;
+    let id = header.id();
+    let keys = next.readers.len() as u64;
     keep_wrapped(&room.name, number, &next, offered.wrapped, state)?;
     // G48: store all admissions, including those of users who have left again, because clients need
     // them to verify the roster.

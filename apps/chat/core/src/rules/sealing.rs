@@ -111,7 +111,8 @@ impl Records<'_> {
     /// current time would make the roster query and the following rotation disagree in an idle
     /// chat, whose stored time is stale.
     pub(super) fn open_links(&self, room: &str, head: &Head) -> Outcome<Vec<PublicKey>> {
-        let (known, mut links) = (self.roster(room)?.links, Vec::new());
+        let known = self.roster(room)?.links;
+        let mut links = Vec::new();
         for (key, invitation) in self.invitations(room)? {
             let is_known = known.contains(&key) || self.load(&rows::link(room, &key))? == Some(head.number);
             if is_known && invitation.state(head.time) == InvitationState::Open {
@@ -134,13 +135,15 @@ impl Records<'_> {
         if head.is_none() && is_random_name(room) && found.len() > 1 {
             return Err(Refusal::TooMany("members to seal a room of this name: open a new room"));
         }
-        let (mut entries, mut readers) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut readers = Vec::new();
         for (row, _) in found {
             let person = keys::member_key(room, &row).ok_or(Refusal::StateDamaged)?;
             let listing = self.devices_of(&person)?;
             let first_key = if head.is_some() { self.first_key(room, &person)? } else { 1 };
             readers.extend(listing.keys.iter().map(|listed| listed.encryption_key));
-            let (name, keys) = (self.name_of(&person)?, listing.keys.iter().map(|key| key.key).collect());
+            let name = self.name_of(&person)?;
+            let keys = listing.keys.iter().map(|key| key.key).collect();
             entries.push(RosterEntry { person, name, first_key, list: listing.number, keys });
         }
         readers

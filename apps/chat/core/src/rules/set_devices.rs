@@ -22,7 +22,8 @@ pub(super) fn apply(
     list: &DeviceList,
     state: &mut Writer<'_, '_>,
 ) -> Result {
-    let (person, signed) = (context.author, acting.signed()?);
+    let person = context.author;
+    let signed = acting.signed()?;
     let head = state.read().list_head(&person)?;
     let mut ballots = state.read().ballots(&person)?;
     ballots.retain(|ballot| ballot.author != acting.device);

@@ -146,12 +146,15 @@ impl KeyHistory {
         // previous one.
         let entry = members.roster.seat(person);
         require(entry.is_some_and(|entry| is_device(chains, person, entry.list, device)), Lie::Author)?;
-        let (room, previous, roster) = (self.room.as_str(), self.id(), members.roster.digest());
+        let room = self.room.as_str();
+        let previous = self.id();
+        let roster = members.roster.digest();
         let header = RotationHeader { device: *device, room, previous, roster, commitment: *commitment };
         require(header.is_signed(*signature), Lie::Signature)?;
         let commitment = Digest(*commitment);
         self.keys.push(VerifiedRotation { id: header.id(), commitment, person: *person, index: *index });
-        let (number, gone) = (self.number(), step.gone.iter().map(|person| (*person, None)));
+        let number = self.number();
+        let gone = step.gone.iter().map(|person| (*person, None));
         for (person, list) in gone.chain(step.seats.iter().map(|entry| (entry.person, Some(entry.list)))) {
             self.membership_history.entry(person).or_default().push((number, list));
         }
@@ -292,12 +295,16 @@ impl RotationPlan {
     /// ID. Returns `None` if there are more recipients than honest replicas ever list.
     #[must_use]
     pub fn rotate(&self, device: &KeyPair, key: &RoomKey) -> Option<(Digest, ChatOperation)> {
-        let (previous, roster, commitment) = (self.previous, self.roster().digest(), key.commitment().0);
+        let previous = self.previous;
+        let roster = self.roster().digest();
+        let commitment = key.commitment().0;
         let header =
             RotationHeader { device: device.public_key(), room: &self.room, previous, roster, commitment };
-        let (id, signature) = (header.id(), device.sign_bytes(&header.signing_bytes()));
+        let id = header.id();
+        let signature = device.sign_bytes(&header.signing_bytes());
         let wrapped = Blob::new(self.readers().flat_map(|(_, _, reader)| key.wrap(&id, reader)).collect())?;
-        let (room, readers) = (self.room.clone(), readers_digest(&self.readers));
+        let room = self.room.clone();
+        let readers = readers_digest(&self.readers);
         Some((
             id,
             ChatOperation::RotateKey { room, previous, readers, roster, commitment, signature, wrapped },

@@ -180,7 +180,8 @@ impl Members {
         }
         let before = &self.roster;
         let may = before.seats.iter().map(|entry| (entry.person, (entry.first_key, entry.list))).collect();
-        let (open, created_links) = (before.links.iter().copied().collect(), self.created_links.clone());
+        let open = before.links.iter().copied().collect();
+        let created_links = self.created_links.clone();
         let mut tracker = AdmissionTracker { room, newest: (number, id), chains, may, open, created_links };
         step.admissions.iter().try_for_each(|admission| tracker.take(admission))?;
         let mut entries: BTreeMap<_, _> = before.seats.iter().map(|entry| (entry.person, entry)).collect();

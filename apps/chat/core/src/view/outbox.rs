@@ -51,7 +51,9 @@ impl Outbox {
     /// Adds a message that is being sent, and returns its ID.
     pub fn add(&mut self, room: &str, text: &str) -> u64 {
         self.last += 1;
-        let (id, room, text) = (self.last, room.into(), text.into());
+        let id = self.last;
+        let room = room.into();
+        let text = text.into();
         if self.messages.len() >= MESSAGES_MAX
             && let Some(decided) = self.messages.iter().position(|message| !message.is_open())
         {

@@ -173,7 +173,8 @@ impl People {
 /// Reduces a name to a skeleton that is equal for all names that are easily confused.
 #[must_use]
 pub fn skeleton(name: &str) -> String {
-    let (mut skeleton_of_name, mut marked) = (String::with_capacity(name.len()), '\0');
+    let mut skeleton_of_name = String::with_capacity(name.len());
+    let mut marked = '\0';
     for letter in name.nfkd().filter(|letter| !is_unseen(*letter)) {
         if !is_combining_mark(letter) {
             marked = letter;

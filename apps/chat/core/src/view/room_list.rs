@@ -72,7 +72,8 @@ impl RoomList {
     /// Marks a room as fully read.
     pub fn read(&mut self, room: &str) {
         if let Some(summary) = self.rooms.get_mut(room) {
-            (summary.unread, summary.mentions) = (0, 0);
+            summary.unread = 0;
+            summary.mentions = 0;
             self.read.insert(room.into(), summary.next_index);
         }
     }

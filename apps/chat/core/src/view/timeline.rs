@@ -349,14 +349,17 @@ impl Timeline {
             }
             Some(Content::File(file)) => {
                 message.text.clone_from(&file.text);
-                (message.reply, message.said_us) = (file.reply, file.original_time.map(|time| time.0));
+                message.reply = file.reply;
+                message.said_us = file.original_time.map(|time| time.0);
                 message.file = Some(file.clone());
                 self.edit(&mut message, true);
             }
             Some(Content::Blob(blob)) => {
                 message.text.clone_from(&blob.text);
-                (message.reply, message.said_us) = (blob.reply, blob.original_time.map(|time| time.0));
-                (message.file, message.blob) = (Some(blob.as_attachment()), Some(blob.clone()));
+                message.reply = blob.reply;
+                message.said_us = blob.original_time.map(|time| time.0);
+                message.file = Some(blob.as_attachment());
+                message.blob = Some(blob.clone());
                 self.edit(&mut message, true);
             }
             _ => message.is_unknown = true,

@@ -91,7 +91,9 @@ pub(super) async fn explain_refusal(
         return failure;
     }
     let room_name = context.room_names().of(room);
-    let (name, room_word, name_word) = (escape_name(typed), shell_word(&room_name), shell_word(typed));
+    let name = escape_name(typed);
+    let room_word = shell_word(&room_name);
+    let name_word = shell_word(typed);
     if person == me {
         let advice = format!(
             "as an owner, you cannot do this to yourself. To leave, run `outvote chat leave {room_word}`"

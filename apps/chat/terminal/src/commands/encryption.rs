@@ -73,7 +73,8 @@ fn not_encrypted(typed: &str) -> CommandError {
 
 impl Encrypt {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
+        let room = context.resolve_room(&self.room).await?;
+        let device = Device::for_session(context).await?;
         let (answer, _) = context.reader().await?.query(&ChatQuestion::Room { room: room.clone() }).await?;
         if matches!(answer, ChatAnswer::Room { room } if room.access == Access::Public) {
             return Err(CommandError::usage(format!(
@@ -86,7 +87,8 @@ impl Encrypt {
             Some(state) => (state, "already"),
             None => (context.with_deadline(device.enable_encryption(context, &room)).await?, "now"),
         };
-        let (since, shown) = (state.seal.since, escape_name(&self.room));
+        let since = state.seal.since;
+        let shown = escape_name(&self.room);
         let readers = device.plan(&room, &state.checked).await?.0;
         let mut text = format!(
             "{shown} is {when} end-to-end encrypted: only {} can read new messages",
@@ -103,10 +105,13 @@ impl Encrypt {
 
 impl SafetyNumber {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
+        let room = context.resolve_room(&self.room).await?;
+        let device = Device::for_session(context).await?;
         let state = device.key_state(&room).await?.ok_or_else(|| not_encrypted(&self.room))?;
-        let (checked, entries) = (&state.checked, &state.checked.roster().seats);
-        let (digits, number) = (checked.safety_number(), checked.number());
+        let checked = &state.checked;
+        let entries = &state.checked.roster().seats;
+        let digits = checked.safety_number();
+        let number = checked.number();
         let mut text = format!(
             "{digits}\nThis is the safety number of room key {number}, which is shared by {}. Compare it \
              with the number that the other members see. If two of you see different safety numbers for \
@@ -152,14 +157,16 @@ impl Accept {
 
 impl Recreate {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let (old, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
+        let old = context.resolve_room(&self.room).await?;
+        let device = Device::for_session(context).await?;
         let mut entries = device.verified_members(&old).await?;
         if entries.is_empty() || old.starts_with('@') {
             return Err(not_encrypted(&self.room));
         }
         device.check_member_list(&old).await?;
         for name in &self.without {
-            let (person, before) = (context.find_person(name).await?, entries.len());
+            let person = context.find_person(name).await?;
+            let before = entries.len();
             entries.retain(|entry| entry.person != person);
             if entries.len() == before {
                 return Err(CommandError::usage(format!(
@@ -171,7 +178,8 @@ impl Recreate {
         }
         let me = device.person().await?;
         entries.retain(|entry| entry.person != me);
-        let (keyring, name) = (device.keyring(), context.room_names().of(&old));
+        let keyring = device.keyring();
+        let name = context.room_names().of(&old);
         let title = keyring.title(&old).unwrap_or_else(|| Title { title: old.clone(), ..Title::default() });
         let room = keyring.reserve_room(&name, title)?;
         context

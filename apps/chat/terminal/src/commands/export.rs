@@ -44,7 +44,8 @@ pub(crate) struct Export {
 
 impl Export {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let (reader, room) = (context.reader().await?, context.resolve_room(&self.room).await?);
+        let reader = context.reader().await?;
+        let room = context.resolve_room(&self.room).await?;
         let folder = self.to.unwrap_or_else(|| free_name(&self.room));
         if folder.exists() {
             let shown = folder.display();
@@ -60,11 +61,15 @@ impl Export {
         if self.receipts {
             files::create_private_dir(&folder.join("receipts"))?;
         }
-        let (mut text, mut json) =
-            (Draft::create(&folder, "messages.txt")?, Draft::create(&folder, "messages.json")?);
+        let mut text = Draft::create(&folder, "messages.txt")?;
+        let mut json = Draft::create(&folder, "messages.json")?;
         json.append(&format!("{{\n  \"access\": \"{access}\",\n  \"messages\": ["))?;
-        let (mut transcript, progress) = (Transcript::for_a_file(), bar(0, "{pos} messages exported"));
-        let (mut count, mut receipts, mut earlier, mut forgotten) = (0, 0, 0, 0);
+        let mut transcript = Transcript::for_a_file();
+        let progress = bar(0, "{pos} messages exported");
+        let mut count = 0;
+        let mut receipts = 0;
+        let mut earlier = 0;
+        let mut forgotten = 0;
         let source = OldReceipts::new(&reader, &room);
         while let Some(Page { stored, entries, items, .. }) = pages.next().await? {
             let names = context.room_names();

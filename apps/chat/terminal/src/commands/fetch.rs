@@ -36,7 +36,8 @@ pub(crate) struct Fetch {
 impl Fetch {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room, message } = self.of;
-        let (reader, room) = (context.reader().await?, context.resolve_room(&room).await?);
+        let reader = context.reader().await?;
+        let room = context.resolve_room(&room).await?;
         let entry = reader.entry(&room, message).await?;
         let file = match Content::read(&entry.content).filter(|_| !entry.hidden) {
             Some(Content::File(file)) => file,

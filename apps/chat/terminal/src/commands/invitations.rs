@@ -102,8 +102,8 @@ pub(super) fn web_url(text: &str) -> Result<String, String> {
 impl Invite {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let Some(person) = &self.person else { return self.make_link(context).await };
-        let (member, room) =
-            (context.resolve_recipient(person).await?, context.resolve_room(&self.room).await?);
+        let member = context.resolve_recipient(person).await?;
+        let room = context.resolve_room(&self.room).await?;
         let text = format!("invited {} to {}", escape_name(person), escape_name(&room));
         // The extra fields that an encrypted room needs are filled in when the operation is sent.
         let operation = match self.history {
@@ -126,10 +126,12 @@ impl Invite {
                 generator failed: {error}"
             ))
         })?;
-        let (room, key) = (context.resolve_room(&self.room).await?, keys.public_key());
+        let room = context.resolve_room(&self.room).await?;
+        let key = keys.public_key();
         let until = Duration::from_micros(context.cluster_now_us().await) + self.time;
         let until = WallTime(u64::try_from(until.as_micros()).unwrap_or(u64::MAX));
-        let (previous, first_key) = (Digest::ZERO, u64::from(self.history));
+        let previous = Digest::ZERO;
+        let first_key = u64::from(self.history);
         let opens = Opens::Room { room: room.clone(), previous, first_key, uses: self.people };
         let inviter = context.person().await?;
         // H30: read this after the queries above, which have followed any membership change.
@@ -235,8 +237,10 @@ fn format_invitation(invitation: &InvitationView, now_us: u64) -> String {
         }
         over => over.describe().into(),
     };
-    let (key, by) = (invitation.key.to_hex(), escape_name(&invitation.by.name));
-    let (label, arrived) = (escape_name(label), invitation.came.len());
+    let key = invitation.key.to_hex();
+    let by = escape_name(&invitation.by.name);
+    let label = escape_name(label);
+    let arrived = invitation.came.len();
     format!("{label}, by {by}: {arrived} of {} joined{names}, {state}  {key}", invitation.uses)
 }
 
@@ -296,7 +300,8 @@ pub(super) async fn redeem(
     let ChatAnswer::TicketRedeemed { room, name, .. } = &mut answer else {
         return Err(unexpected_response().into());
     };
-    let (raw_name, name) = (name.as_str(), escape_name(name));
+    let raw_name = name.as_str();
+    let name = escape_name(name);
     let text = match (opens.room, opens.by) {
         (Some(opened), _) if was_member => {
             *room = opened;

@@ -60,7 +60,8 @@ async fn create_invitation(context: &CommandContext) -> Result<Option<KeyPair>, 
                 generator failed: {error}"
             ))
         })?;
-        let (key, opens) = (link.public_key(), Opens::room(LOBBY.into(), 1));
+        let key = link.public_key();
+        let opens = Opens::room(LOBBY.into(), 1);
         let until = WallTime(context.cluster_now_us().await.saturating_add(INTERNAL_LINK_US));
         inviter.execute(&ChatOperation::CreateTicket { key, opens, until, label: String::new() }).await?;
         return Ok(Some(link));

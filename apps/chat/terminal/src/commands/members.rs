@@ -98,7 +98,8 @@ fn format_member(one: &PersonInRoom, known: &People, now_us: u64) -> String {
 impl Remove {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let PersonArgs { room, person } = self.target;
-        let (member, room) = (context.find_person(&person).await?, context.resolve_room(&room).await?);
+        let member = context.find_person(&person).await?;
+        let room = context.resolve_room(&room).await?;
         let text = format!("removed {} from {}", escape_name(&person), escape_name(&room));
         access::warn_of_removal(context, &room, &person).await;
         match context.run_operation(&ChatOperation::Remove { room: room.clone(), member }, text).await {

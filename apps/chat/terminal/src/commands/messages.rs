@@ -139,7 +139,8 @@ async fn subject(
 impl Reply {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room: typed, message } = self.to;
-        let (room, text) = (context.resolve_room(&typed).await?, text::read(&self.text)?);
+        let room = context.resolve_room(&typed).await?;
+        let text = text::read(&self.text)?;
         let answered = subject(context, &room, message).await?;
         let content = Content::Text { text, reply: Some(message), original_time: None };
         let answer = post(context, &room, &content).await?;
@@ -164,7 +165,8 @@ impl React {
 impl Edit {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room, message: index } = self.old;
-        let (room, text) = (context.resolve_room(&room).await?, text::read(&self.text)?);
+        let room = context.resolve_room(&room).await?;
+        let text = text::read(&self.text)?;
         // Clients ignore edits of somebody else's message, so sending one would have no effect.
         let old = subject(context, &room, index).await?;
         if let Some(entry) = &old

@@ -40,7 +40,8 @@ impl Notify {
         if self.level.is_none() {
             context.sync_from_other_devices().await?;
         }
-        let (room, mut levels) = (context.resolve_room(&self.room).await?, context.notify_levels()?);
+        let room = context.resolve_room(&self.room).await?;
+        let mut levels = context.notify_levels()?;
         if let Some(level) = self.level {
             let level = match level {
                 Level::Always => NotifyLevel::Always,

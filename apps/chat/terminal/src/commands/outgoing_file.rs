@@ -45,14 +45,16 @@ fn cannot_read(path: &Path, error: &io::Error) -> String {
 /// file, or all its bytes if it is a picture, which may have to be edited, or a pipe, which cannot
 /// be read twice.
 fn open(path: &Path) -> Result<(Vec<u8>, Option<File>), String> {
-    let (cannot, most) = (|error| cannot_read(path, &error), u64::from(MAX_BLOB_FILE_BYTES));
+    let cannot = |error| cannot_read(path, &error);
+    let most = u64::from(MAX_BLOB_FILE_BYTES);
     let too_large = || {
         format!(
             "{} is larger than 100 MiB, which is the limit for attachments. Compress or split it first",
             path.display()
         )
     };
-    let (file, mut bytes) = (File::open(path).map_err(cannot)?, Vec::new());
+    let file = File::open(path).map_err(cannot)?;
+    let mut bytes = Vec::new();
     let metadata = file.metadata().map_err(cannot)?;
     if metadata.len() > most {
         return Err(too_large());

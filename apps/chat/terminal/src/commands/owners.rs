@@ -149,7 +149,8 @@ impl<'a> LocalReplicas<'a> {
         let session = KeyPair::generate().map_err(CommandError::failed)?;
         let client = connect(&self.context.folder.dir(), Some(Arc::new(session))).await?;
         let now = WallTime(self.context.cluster_now_us().await);
-        let (mut waiting, mut total) = (None, 0);
+        let mut waiting = None;
+        let mut total = 0;
         for key in &self.keys {
             let approval = GivenApproval::by(&self.committee, key, now, decision.statement());
             let operation =

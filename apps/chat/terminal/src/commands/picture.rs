@@ -42,7 +42,8 @@ pub(super) fn may_contain_location(bytes: &[u8], file: &mut (impl Read + Seek)) 
 /// Searches all top-level boxes except `mdat`. That box holds the compressed frames, which in a
 /// large video often contain a marker's four letters by chance.
 fn video_has_marker(video: &mut (impl Read + Seek)) -> io::Result<bool> {
-    let (mut start, end) = (0, video.seek(SeekFrom::End(0))?);
+    let mut start = 0;
+    let end = video.seek(SeekFrom::End(0))?;
     let markers = [&METADATA_MARKERS[..], &ROUTE_MARKERS].concat();
     let mut read = |start: u64, length: u64| -> io::Result<Vec<u8>> {
         let mut bytes = Vec::new();

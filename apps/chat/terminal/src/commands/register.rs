@@ -42,7 +42,9 @@ impl Register {
         let identities = Identities::of(&folder);
         let is_adopted = adopt(&folder, &self.name)?;
         let (identity, is_new) = identities.load_or_create(&self.name)?;
-        let (name, key, file) = (identity.name, identity.keys.public_key(), identity.file);
+        let name = identity.name;
+        let key = identity.keys.public_key();
+        let file = identity.file;
         let context = CommandContext::new(folder, Some(name.clone()));
         context.device_key()?;
         if is_new {

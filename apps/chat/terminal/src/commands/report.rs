@@ -41,7 +41,8 @@ impl Report {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room: typed, message: index } = self.about;
         let reason = self.text.as_deref().map(text::read).transpose()?;
-        let (reader, room) = (context.reader().await?, context.resolve_room(&typed).await?);
+        let reader = context.reader().await?;
+        let room = context.resolve_room(&typed).await?;
         let mut timeline = Timeline::default();
         timeline.take(reader.message(&room, index).await?);
         let Some(message) = shown_messages(&timeline, &room, 1).pop() else {
@@ -89,7 +90,8 @@ impl Report {
 /// describes the result. No room key is needed. Returns `None` if the report has no secret or the
 /// message is unavailable.
 pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String> {
-    let (about, secret) = (Reported::read(&report.content)?, MessageSecret::in_report(&report.content)?);
+    let about = Reported::read(&report.content)?;
+    let secret = MessageSecret::in_report(&report.content)?;
     let mut stored =
         reader.stored_entry(&about.room, about.index).await.ok().filter(|stored| !stored.hidden)?;
     let device = Device::of(reader)?;
@@ -109,7 +111,8 @@ pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String>
 
 /// Returns the owners and moderators of a room, excluding the current user.
 async fn moderators(context: &CommandContext, room: &str) -> Result<Vec<PersonName>, CommandError> {
-    let (reader, me) = (context.reader().await?, context.person().await?);
+    let reader = context.reader().await?;
+    let me = context.person().await?;
     let mark = ReadMark { room: room.into(), next: u64::MAX };
     let (ChatAnswer::Summary { summary }, _) = reader.query(&ChatQuestion::Summary { mark }).await? else {
         return Err(unexpected_response().into());

@@ -92,7 +92,8 @@ impl Role {
             RoleArg::Owner => (outvote_chat::Role::Owner, "an owner"),
         };
         let text = format!("{} is {word} of {}", escape_name(&name), escape_name(&room));
-        let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
+        let person = context.find_person(&name).await?;
+        let room = context.resolve_room(&room).await?;
         match context.run_operation(&ChatOperation::SetRole { room: room.clone(), person, role }, text).await
         {
             Err(failure) => Err(access::explain_refusal(context, &room, (person, &name), failure).await),
@@ -110,7 +111,8 @@ impl Limit {
         let PersonArgs { room, person: name } = self.target;
         let until = Duration::from_micros(context.cluster_now_us().await) + self.time;
         let until = if self.off { 0 } else { u64::try_from(until.as_micros()).unwrap_or(u64::MAX) };
-        let (shown_name, shown) = (escape_name(&name), escape_name(&room));
+        let shown_name = escape_name(&name);
+        let shown = escape_name(&room);
         let time = format_duration(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let text = match (restriction, self.off) {
             (Restriction::Mute, false) => {
@@ -120,7 +122,8 @@ impl Limit {
             (Restriction::Ban, false) => format!("{shown_name} is banned from {shown} for {time}"),
             (Restriction::Ban, true) => format!("{shown_name} is no longer banned from {shown}"),
         };
-        let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
+        let person = context.find_person(&name).await?;
+        let room = context.resolve_room(&room).await?;
         if restriction == Restriction::Ban && !self.off {
             access::warn_of_removal(context, &room, &name).await;
         }

@@ -155,7 +155,8 @@ fn format_room(
         (unread, 0) => format!("{unread} new, "),
         (unread, mentions) => format!("{unread} new, {mentions} to you, "),
     };
-    let (title, latest) = (room_title(room, people, &context.room_names()), latest(room, people));
+    let title = room_title(room, people, &context.room_names());
+    let latest = latest(room, people);
     let sealed = if context.is_encrypted(&room.room) { ", end-to-end encrypted" } else { "" };
     if room.direct.is_some() {
         return format!("{title}  ({new}direct{sealed}){latest}");
@@ -232,12 +233,13 @@ async fn public_room_name(context: &CommandContext, typed: &str) -> Result<Strin
 /// the user already has a room called `typed`. The typed name is never sent to the replicas.
 async fn private_room_id(context: &CommandContext, typed: &str) -> Result<String, CommandError> {
     check_name(typed)?;
-    let (device, title) = (Device::for_session(context).await?, composed(typed));
+    let device = Device::for_session(context).await?;
+    let title = composed(typed);
     if !is_name(typed) || !is_name(&title) {
         return Err(CommandError::with_code("bad-name", &Refusal::BadName(typed.into()).to_string()));
     }
-    let (sealed, listed) =
-        (device.find_encrypted_room(typed).await?, context.reader().await?.visible_rooms().await?);
+    let sealed = device.find_encrypted_room(typed).await?;
+    let listed = context.reader().await?.visible_rooms().await?;
     let exists = |room: &String| {
         listed.iter().any(|view| view.room == *room) || device.keyring().is_being_created(room)
     };

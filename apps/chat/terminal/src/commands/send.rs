@@ -149,7 +149,8 @@ impl Send {
 /// Sends all pending requests and reports their outcomes.
 async fn send_pending(context: &CommandContext) -> Result<CommandOutput, CommandError> {
     let outcomes: Arc<Mutex<Vec<(bool, String)>>> = Arc::default();
-    let (collected, progress) = (Arc::clone(&outcomes), context.transfer_progress());
+    let collected = Arc::clone(&outcomes);
+    let progress = context.transfer_progress();
     context.listen(Arc::new(move |is_rejected, text| {
         collected.lock().unwrap_or_else(PoisonError::into_inner).push((is_rejected, text));
     }));

@@ -70,7 +70,9 @@ async fn update_from_link(
     relays: &RelayOptions,
     accepts_successor: bool,
 ) -> Result<(), CommandError> {
-    let (dir, invitation, hints) = (folder.dir(), parse_link(link)?, Invitation::hints_in(link));
+    let dir = folder.dir();
+    let invitation = parse_link(link)?;
+    let hints = Invitation::hints_in(link);
     // A link changes nothing in a replica directory, unless its users follow a successor.
     let is_operator = !is_client_only(&dir);
     if is_operator && (!dir.has_replica() || check_same_chat(&dir, &invitation).is_ok()) {

@@ -45,7 +45,8 @@ pub(crate) struct Show {
 impl Show {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room: typed, message: index } = self.target;
-        let (reader, room) = (context.reader().await?, context.resolve_room(&typed).await?);
+        let reader = context.reader().await?;
+        let room = context.resolve_room(&typed).await?;
         let entry = reader.message(&room, index).await?;
         let stored = reader.stored_entry(&room, index).await?;
         let secret = reader.secret(&room, &stored).filter(|_| self.receipt.is_some());

@@ -48,10 +48,8 @@ impl Tail {
         let reader = context.reader().await?;
         let room = context.resolve_room(&self.room).await?;
         let (mut timeline, mut next, _) = reader.latest_messages(&room, None, self.limit.max(1)).await?;
-        let (mut transcript, called) = (
-            Transcript::with_people(context.people_for_messages(&reader).await),
-            context.room_names().of(&room),
-        );
+        let mut transcript = Transcript::with_people(context.people_for_messages(&reader).await);
+        let called = context.room_names().of(&room);
         for item in latest_items(&timeline, self.limit) {
             if !show(output, &called, ShownItem::load(&reader, &room, item).await, &mut transcript)? {
                 return Ok(());

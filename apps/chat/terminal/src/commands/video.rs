@@ -82,7 +82,8 @@ fn is_harmless(video: &[u8], track: &Mp4Box) -> Option<bool> {
 
 /// Returns the boxes of these types that are directly inside `parent`, or `None` if it is damaged.
 fn find(video: &[u8], parent: &Mp4Box, kinds: &[&[u8]]) -> Option<Vec<Mp4Box>> {
-    let (mut found, mut start) = (Vec::new(), parent.body.start);
+    let mut found = Vec::new();
+    let mut start = parent.body.start;
     for _ in 0..BOXES_MAX {
         let rest = &video[start..parent.body.end];
         // QuickTime may end a list with four zero bytes.

@@ -40,7 +40,8 @@ impl Add {
 
         let name = escape_name(&own.report.name).into_owned();
         let candidate = offer.wait_for_device(context).await?;
-        let (raw_label, digits) = (candidate.label().to_owned(), candidate.digits());
+        let raw_label = candidate.label().to_owned();
+        let digits = candidate.digits();
         let label = escape_name(&raw_label);
         note(&format!(
             "{label} wants to be linked to {name}. It must show this number: {digits}\nDoes it show the same \

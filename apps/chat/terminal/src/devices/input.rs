@@ -28,8 +28,10 @@ pub(super) async fn recovery_code() -> Result<Option<RecoveryCode>, CommandError
 }
 
 fn read_recovery_code() -> Result<Option<RecoveryCode>, CommandError> {
-    let (mut input, mut text) = (stdin().lock(), Vec::new());
-    let (is_typed, mut is_hinted) = (input.is_terminal(), false);
+    let mut input = stdin().lock();
+    let mut text = Vec::new();
+    let is_typed = input.is_terminal();
+    let mut is_hinted = false;
     if is_typed {
         note("Type or paste your recovery code:");
     }

@@ -66,7 +66,8 @@ async fn notices(context: &CommandContext) -> Vec<String> {
 }
 
 fn describe_warnings(own: &DeviceState, me: &PublicKey) -> Vec<String> {
-    let (DeviceState { report, chain, .. }, (list, seen_us)) = (own, own.last_review());
+    let DeviceState { report, chain, .. } = own;
+    let (list, seen_us) = own.last_review();
     // K2: report every use of the recovery code, even if the device list ended up unchanged.
     let uses = chain.code_uses().iter().filter(|used| used.list > list);
     let advice =
@@ -88,7 +89,8 @@ fn describe_warnings(own: &DeviceState, me: &PublicKey) -> Vec<String> {
         .iter()
         .filter(|used| (seen_us..now_us()).contains(&used.time_us.saturating_add(UNUSED_US)));
     notices.extend(unused.filter(|used| is_other_device(&used.key)).map(|used| {
-        let (device, key) = (describe_keys(chain, &[used.key]), short_key(&used.key));
+        let device = describe_keys(chain, &[used.key]);
+        let key = short_key(&used.key);
         format!("{device} has not been used for 90 days. Remove it with `outvote chat devices remove {key}`, or run \
             `outvote chat devices` to keep it and dismiss this notice")
     }));

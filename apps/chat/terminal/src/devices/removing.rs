@@ -111,7 +111,8 @@ fn confirm_loss(
     kept_keys: &[PublicKey],
     yes: bool,
 ) -> Result<(), CommandError> {
-    let (chain, name) = (&own.chain, escape_name(&own.report.name));
+    let chain = &own.chain;
+    let name = escape_name(&own.report.name);
     let is_code = |key: &PublicKey| chain.key(key).is_some_and(|record| record.is_code);
     if kept_keys.iter().all(is_code) {
         return Err(CommandError::usage(format!(
@@ -141,7 +142,8 @@ fn confirm_loss(
 
 impl Remove {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let (mut own, me) = (DeviceState::of(context).await?, context.device_key()?);
+        let mut own = DeviceState::of(context).await?;
+        let me = context.device_key()?;
         let removed = find(&own.chain, &self.devices, |_, record| record.struck.is_none())?;
         let is_kept =
             |key: &PublicKey, record: &DeviceRecord| record.struck.is_none() && !removed.contains(key);
@@ -177,7 +179,8 @@ impl Remove {
 
 impl Vote {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let (mut own, me) = (DeviceState::of(context).await?, context.device_key()?);
+        let mut own = DeviceState::of(context).await?;
+        let me = context.device_key()?;
         let kept = find(&own.chain, &self.devices, |_, _| true)?;
         let now = WallTime(context.cluster_now_us().await);
         if !own.chain.has_vote(&me, now) {

@@ -36,7 +36,8 @@ impl Deref for DisplayedMessage {
 impl DisplayedMessage {
     pub(crate) fn of(room: &str, item: Item) -> Option<Self> {
         let Item::Message(message) = item else { return None };
-        let (edited, deleted) = (message.is_edited, message.is_deleted);
+        let edited = message.is_edited;
+        let deleted = message.is_deleted;
         Some(Self { room: room.into(), edited, deleted, display_name: None, poll: None, message: *message })
     }
 

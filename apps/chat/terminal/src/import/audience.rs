@@ -142,7 +142,8 @@ pub(super) async fn find_room(context: &CommandContext, typed: &str) -> Result<O
 /// Creates an encrypted room with this title and returns its id. `room` is the id of an earlier,
 /// interrupted attempt, or the title again.
 pub(super) async fn create_encrypted(context: &CommandContext, room: &str) -> Result<String, CommandError> {
-    let (keyring, title) = (context.require_keyring()?, composed(room));
+    let keyring = context.require_keyring()?;
+    let title = composed(room);
     let room = if keyring.is_being_created(room) {
         room.into()
     } else {

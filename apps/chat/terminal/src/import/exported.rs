@@ -38,7 +38,8 @@ struct Room {
 /// Reads a file. A truncated file is refused, because nobody would notice what is missing.
 /// `attached_bytes` counts the attachments of the whole import.
 pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed, CommandError> {
-    let (name, files) = (&source.name, source.path.with_file_name(FILES));
+    let name = &source.name;
+    let files = source.path.with_file_name(FILES);
     let invalid = |error: serde_json::Error| {
         CommandError::failed(format!(
             "cannot read {name} as the JSON of `chat export` or `chat history`: {error}; nothing was sent"
@@ -50,7 +51,8 @@ pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed
         Some(Outline { messages: Some(_) }) => Box::new(values().into_iter()),
         _ => Box::new(values().into_iter().map(|one| Ok(Room { messages: Capped(vec![one?]) }))),
     };
-    let (mut parsed, mut number) = (Parsed::default(), 0);
+    let mut parsed = Parsed::default();
+    let mut number = 0;
     for room in rooms {
         let Room { messages } = room.map_err(invalid)?;
         for exported in messages.0 {
@@ -129,7 +131,8 @@ impl Exported {
     /// Converts the message, if it is valid, and returns it with its attachment's description.
     fn read(&self, line: u64) -> Option<(Message, Option<Attachment>)> {
         let bytes = hex::decode(&self.content).unwrap_or_default();
-        let (content, nick) = (Content::read(&bytes), Nick::read(&bytes).map(|nick| nick.0));
+        let content = Content::read(&bytes);
+        let nick = Nick::read(&bytes).map(|nick| nick.0);
         let nick = nick.or_else(|| self.nick.clone()).unwrap_or_else(|| self.author.clone());
         let (original_time, of_page) = match content {
             Some(Content::Text { original_time, .. }) => (original_time, None),
@@ -162,7 +165,8 @@ impl Exported {
     fn attachment(&self, file: &ExportedFile) -> Attachment {
         let ExportedFile { size, width, height, .. } = *file;
         let media = file.media.chars().take(MEDIA_CHARACTERS).collect();
-        let (name, text) = (file_name(&file.name, ""), self.text.clone());
+        let name = file_name(&file.name, "");
+        let text = self.text.clone();
         // The web app identifies a blob by its ID. No file has the digest zero.
         let file = Digest::from_hex(&file.file).unwrap_or(Digest::ZERO);
         Attachment { file, size, name, media, width, height, text, reply: None, original_time: None }

@@ -82,7 +82,10 @@ impl Logs {
     /// Reads all files. A file without a single readable message ends the import.
     pub(super) fn read(paths: &[PathBuf], options: &Reading) -> Result<Self, CommandError> {
         let mut logs = Self::default();
-        let (mut bytes, mut attached_bytes, mut count, mut shown) = (0, 0, 0, 0);
+        let mut bytes = 0;
+        let mut attached_bytes = 0;
+        let mut count = 0;
+        let mut shown = 0;
         for path in paths {
             let source = Source::read(path, options.encoding.as_deref(), bytes)?;
             bytes += source.bytes.len() as u64;
@@ -174,7 +177,8 @@ fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> 
 
 /// Decides whether a log has a 12-hour clock, and reports any guess.
 fn has_twelve_hours<R: BufRead>(lines: &LogLines<R>, clock: Option<Clock>) -> bool {
-    let (file, dial) = (lines.file(), lines.twelve_hours());
+    let file = lines.file();
+    let dial = lines.twelve_hours();
     match (clock, dial.turn()) {
         (Some(Clock::TwentyFour), _) | (None, None) => false,
         (Some(_), _) if dial.is_possible() => true,

@@ -141,7 +141,8 @@ impl Import {
         let mut warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
         let mut planned = self.plan(context, &reader, &keys, (logs, &audience)).await?;
         warnings.extend(self.doubtful_warning(planned.doubtful));
-        let (summary, has_work) = (std::mem::take(&mut planned.summary), planned.plan.messages() > 0);
+        let summary = std::mem::take(&mut planned.summary);
+        let has_work = planned.plan.messages() > 0;
         let Some(importer) = importer else {
             warnings.iter().filter(|_| has_work).for_each(|warning| note(warning));
             return summary.print(output, None);
@@ -278,7 +279,8 @@ impl Import {
         keys: &NickKeys,
         (logs, audience): (Logs, &Audience),
     ) -> Result<Planned, CommandError> {
-        let (is_new_room, is_encrypted) = (audience.is_new, audience.privacy == Privacy::Encrypted);
+        let is_new_room = audience.is_new;
+        let is_encrypted = audience.privacy == Privacy::Encrypted;
         let identities = Identities::of(&context.folder);
         let importer = identities.key_if_any(context.chosen_name())?;
         let poster = match is_encrypted || reader.is_invitation_only().await? {

@@ -107,7 +107,8 @@ impl Summary {
     /// Lists the attachments of which only the name is imported, if there are any.
     fn describe_skipped_files(&self) -> Option<String> {
         let describe = |SkippedFile { name, path, reason }: &SkippedFile| {
-            let (name, path) = (escape_name(name), escape_name(path));
+            let name = escape_name(name);
+            let path = escape_name(path);
             match reason {
                 SkipReason::Size => {
                     format!("{name} (this chat cannot store a file of the size of {path})")

@@ -92,8 +92,11 @@ pub(super) async fn read(
             return Err(private_room_error(room));
         }
     }
-    let (mut posted, mut deleted, mut forgotten) = (Posted::default(), Deleted::default(), 0);
-    let (receipts, mut too_old) = (OldReceipts::new(reader, room), 0);
+    let mut posted = Posted::default();
+    let mut deleted = Deleted::default();
+    let mut forgotten = 0;
+    let receipts = OldReceipts::new(reader, room);
+    let mut too_old = 0;
     let mut gaps = Gaps::default();
     let mut pages = Pages::latest(reader, room, None, u64::MAX).await?;
     while let Some(page) = pages.next().await? {
@@ -167,14 +170,18 @@ pub(super) async fn skip_deleted(
     room: &str,
     plan: &mut ImportPlan,
 ) {
-    let (receipts, mut unmatched, mut too_old) = (OldReceipts::new(reader, room), deleted.len(), 0);
+    let receipts = OldReceipts::new(reader, room);
+    let mut unmatched = deleted.len();
+    let mut too_old = 0;
     for some in deleted.chunks(CONCURRENT_LOOKUPS) {
         if plan.messages() == 0 {
             return;
         }
-        let (mut requests, payloads) = (JoinSet::new(), plan.payloads());
+        let mut requests = JoinSet::new();
+        let payloads = plan.payloads();
         for &(index, block, position) in some {
-            let (receipts, payloads) = (receipts.clone(), payloads.clone());
+            let receipts = receipts.clone();
+            let payloads = payloads.clone();
             requests.spawn(async move {
                 timeout(RECEIPT_TIMEOUT, receipts.fetch(index, block, position, payloads)).await
             });

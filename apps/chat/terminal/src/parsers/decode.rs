@@ -23,7 +23,8 @@ pub fn decoded<R: Read>(reader: R, encoding: Option<&str>) -> Result<Decoded<R>,
 /// Decodes a line as UTF-8, and any invalid bytes as Windows-1252 (a superset of Latin-1), since
 /// old logs mix both. The flag is true if the fallback was used.
 pub(super) fn text_of(bytes: &[u8]) -> (String, bool) {
-    let (mut text, mut is_guess) = (String::with_capacity(bytes.len()), false);
+    let mut text = String::with_capacity(bytes.len());
+    let mut is_guess = false;
     for chunk in bytes.utf8_chunks() {
         text.push_str(chunk.valid());
         if !chunk.invalid().is_empty() {
@@ -40,7 +41,8 @@ pub(super) fn without_formatting(text: String) -> String {
     if !text.contains(is_format) {
         return text;
     }
-    let (mut plain, mut rest) = (String::with_capacity(text.len()), text.as_str());
+    let mut plain = String::with_capacity(text.len());
+    let mut rest = text.as_str();
     while let Some(at) = rest.find(is_format) {
         plain.push_str(&rest[..at]);
         let (sign, after) = rest[at..].split_at(1);

@@ -80,7 +80,8 @@ impl Format {
     /// Recognises a file by its name and its first bytes.
     #[must_use]
     pub fn detect(file_name: &str, bytes: &[u8]) -> Self {
-        let (name, bytes) = (file_name.to_lowercase(), &bytes[..bytes.len().min(DETECTION_BYTES)]);
+        let name = file_name.to_lowercase();
+        let bytes = &bytes[..bytes.len().min(DETECTION_BYTES)];
         if bytes.starts_with(b"PK\x03\x04") {
             return Self::Zip;
         }

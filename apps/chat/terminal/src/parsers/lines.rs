@@ -202,7 +202,8 @@ impl<R: BufRead> LogLines<R> {
             let end = buffer.iter().position(|byte| matches!(byte, b'\n' | b'\r'));
             let piece = &buffer[..end.unwrap_or(buffer.len())];
             line.extend_from_slice(&piece[..piece.len().min(MAX_LINE_BYTES + 1 - line.len())]);
-            let (used, is_return) = (piece.len(), end.is_some_and(|end| buffer[end] == b'\r'));
+            let used = piece.len();
+            let is_return = end.is_some_and(|end| buffer[end] == b'\r');
             self.reader.consume(used + usize::from(end.is_some()));
             if end.is_some() {
                 // A line can end with LF, CR LF or CR alone.

@@ -20,7 +20,8 @@ pub fn messenger_messages(
     if !is_name(nick) {
         return Err(ImportErrorKind::Nick);
     }
-    let (mut messages, mut rest) = (Vec::new(), text);
+    let mut messages = Vec::new();
+    let mut rest = text;
     while !rest.is_empty() {
         let mut end = rest.floor_char_boundary(MAX_TEXT_BYTES);
         if end < rest.len() {

@@ -120,7 +120,8 @@ impl Posted {
             return (self.new_of(messages), Differences::default());
         }
         self.log += 1;
-        let (mut room, mut lines) = (Vec::new(), Vec::new());
+        let mut room = Vec::new();
+        let mut lines = Vec::new();
         for (key, same_key) in &mut self.lines {
             for line in same_key {
                 if let MessageTime::Log(time) = line.when {
@@ -142,7 +143,8 @@ impl Posted {
     }
 
     fn match_or_add(&mut self, message: &Message, fit: Fit) -> Option<Line> {
-        let (log, time) = (self.log, message.time);
+        let log = self.log;
+        let time = message.time;
         let lines = self.lines.entry(key(&message.nick, &message.text)).or_default();
         // Match each line of the log to the closest unused message in the room.
         let free = lines.iter_mut().filter(|line| line.log < log);

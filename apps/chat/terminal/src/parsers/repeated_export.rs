@@ -74,7 +74,8 @@ pub(super) fn find_copies<'m>(
 /// nearest texts before and after it that occur exactly once on both sides, because daylight saving
 /// time changes the difference within one export.
 fn shifts(export: &[Comparable<'_>], room: &[Comparable<'_>]) -> Vec<[i64; 2]> {
-    let (in_export, in_room) = (unique_texts(export), unique_texts(room));
+    let in_export = unique_texts(export);
+    let in_room = unique_texts(room);
     let shift_of = |message: &Comparable<'_>| {
         let copy = &room[in_export.get(message.text)?.and(*in_room.get(message.text)?)?];
         let shift = copy.minute? - message.minute?;
@@ -85,10 +86,12 @@ fn shifts(export: &[Comparable<'_>], room: &[Comparable<'_>]) -> Vec<[i64; 2]> {
     for shift in &mut known {
         *shift = shift.filter(|shift| *shift == 0 || votes[shift] > 1);
     }
-    let (mut before, mut after) = (known.iter().flatten().next().copied().unwrap_or(0), 0);
+    let mut before = known.iter().flatten().next().copied().unwrap_or(0);
+    let mut after = 0;
     let mut shifts = vec![[0; 2]; export.len()];
     for (at, mirrored) in (0..known.len()).zip((0..known.len()).rev()) {
-        (before, after) = (known[at].unwrap_or(before), known[mirrored].unwrap_or(after));
+        before = known[at].unwrap_or(before);
+        after = known[mirrored].unwrap_or(after);
         shifts[at][0] = before;
         shifts[mirrored][1] = after;
     }

@@ -92,7 +92,8 @@ impl TranscriptMessage {
 
 /// Restores the characters in a name that were escaped as `\u{..}` for the terminal.
 fn unescape(name: &str) -> String {
-    let (mut plain, mut rest) = (String::with_capacity(name.len()), name);
+    let mut plain = String::with_capacity(name.len());
+    let mut rest = name;
     while let Some((before, after)) = rest.split_once("\\u{") {
         let character = after
             .split_once('}')

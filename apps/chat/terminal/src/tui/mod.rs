@@ -79,7 +79,8 @@ impl Tui {
         let (updates, new_events) = mpsc::channel(QUEUE);
         let context = Arc::new(context);
         context.listen(worker::listener(&updates));
-        let (device_key, user_name) = (context.device_key()?, context.user_name()?);
+        let device_key = context.device_key()?;
+        let user_name = context.user_name()?;
         ask_for_code(&context).await?;
         let reader = context.reader().await?;
         let room = match &self.room {

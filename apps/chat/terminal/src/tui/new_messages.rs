@@ -29,8 +29,10 @@ impl State {
         entry: Option<&EntryView>,
         is_to_me: bool,
     ) {
-        let (title, is_direct) = (room_title(room, &self.people, &self.names), room.direct.is_some());
-        let (default_level, entry) = (NotifyLevel::default_for(room), entry.cloned());
+        let title = room_title(room, &self.people, &self.names);
+        let is_direct = room.direct.is_some();
+        let default_level = NotifyLevel::default_for(room);
+        let entry = entry.cloned();
         self.new_events.push(Notification {
             room: room.room.clone(),
             title,

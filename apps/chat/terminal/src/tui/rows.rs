@@ -11,7 +11,8 @@ const INDENTED_FROM: usize = 30;
 pub(super) fn wrap_rows(line: &Line<'_>, columns: usize, indent: usize) -> Vec<Line<'static>> {
     let indent = if columns < INDENTED_FROM { 0 } else { indent };
     let mut rows = Rows { columns: columns.max(1), indent, done: Vec::new(), row: Vec::new(), taken: 0 };
-    let (mut word, mut is_blank) = (Vec::new(), false);
+    let mut word = Vec::new();
+    let mut is_blank = false;
     for grapheme in line.styled_graphemes(Style::default()) {
         // Break only at ordinary spaces, so that non-breaking spaces keep words together.
         let blank = grapheme.symbol == " ";

@@ -51,7 +51,8 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<Command, String> {
     let subcommand = grammar.find_subcommand(name).filter(|_| !SHELL_ONLY.contains(&name));
     let Some(subcommand) = subcommand else { return Err(explain(&grammar, typed, rest.trim())) };
 
-    let (uses_current_room, is_file) = (takes_room(subcommand), typed == FILE);
+    let uses_current_room = takes_room(subcommand);
+    let is_file = typed == FILE;
     let before_text = arguments_before_text(name);
     // The text argument is the whole rest of the line, whatever it contains.
     let single = before_text
@@ -87,7 +88,8 @@ fn takes_room(command: &clap::Command) -> bool {
 /// Splits off up to `count` words, which may be quoted, and returns them followed by the unchanged
 /// rest.
 fn split(rest: &str, count: usize) -> Vec<String> {
-    let (mut found, mut rest) = (Vec::new(), rest.trim_start());
+    let mut found = Vec::new();
+    let mut rest = rest.trim_start();
     while !rest.is_empty() {
         let quoted = rest.strip_prefix(['\'', '"']).and_then(|text| text.split_once(&rest[..1]));
         let (word, behind) = match quoted.or_else(|| rest.split_once(char::is_whitespace)) {

@@ -282,7 +282,9 @@ impl State {
             self.polls.clear();
             self.marks = RoomMarks::default();
             self.poll_error = None;
-            (self.back, self.drawn, self.requested_before) = (0, 0, u64::MAX);
+            self.back = 0;
+            self.drawn = 0;
+            self.requested_before = u64::MAX;
             // Each room has its own draft, so that a text is not sent to the wrong room.
             let draft = self.drafts.remove(room).unwrap_or_default();
             let previous_draft = std::mem::replace(&mut self.input, draft);

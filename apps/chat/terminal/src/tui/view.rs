@@ -59,7 +59,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
     replicas(frame, right, state);
     let title =
         format!(" writing as {} (Enter sends, Tab changes room, Esc quits, /help) ", escape_name(&state.me));
-    let (columns, rows) = (input.width.saturating_sub(3), input.height.saturating_sub(2).max(1));
+    let columns = input.width.saturating_sub(3);
+    let rows = input.height.saturating_sub(2).max(1);
     let visible_input = visible_input(&state.input, columns.into(), rows.into());
     frame.render_widget(Paragraph::new(visible_input).block(Block::bordered().title(title)), input);
 }
@@ -129,8 +130,8 @@ fn rooms(frame: &mut Frame<'_>, area: Rect, state: &State) {
 }
 
 fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
-    let (width, height) =
-        (usize::from(area.width.saturating_sub(2)), usize::from(area.height.saturating_sub(2)));
+    let width = usize::from(area.width.saturating_sub(2));
+    let height = usize::from(area.height.saturating_sub(2));
     let next = state.next();
     let drawn = std::mem::replace(&mut state.drawn, next);
     if state.back > 0 {

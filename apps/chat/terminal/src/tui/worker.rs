@@ -172,7 +172,8 @@ impl Worker {
 
     /// Fetches the page of entries before the index `before`.
     pub(super) fn load_earlier(&self, room: String, before: u64) {
-        let (reader, updates) = (self.reader.clone(), self.updates.clone());
+        let reader = self.reader.clone();
+        let updates = self.updates.clone();
         tokio::spawn(async move {
             let mut polls = DuePolls::default();
             let update = match reader.entries(&room, (Some(before), None), MAX_PAGE).await {
@@ -190,7 +191,8 @@ impl Worker {
 
     /// Runs a slash command. `title` is that of the room on screen.
     pub(super) fn run_slash_command(&self, command: TypedCommand, title: Option<String>) {
-        let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
+        let context = Arc::clone(&self.context);
+        let updates = self.updates.clone();
         tokio::spawn(async move {
             // Replace a direct message room's internal name with its title in the output.
             let in_titles = |text: String| match (&command.room, &title) {
@@ -219,7 +221,8 @@ impl Worker {
 
     /// Sends a message. Its delivery status arrives as an `Update::Delivery`.
     pub(super) fn send(&self, id: u64, room: String, text: String, quoted: Option<MessageId>) {
-        let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
+        let context = Arc::clone(&self.context);
+        let updates = self.updates.clone();
         tokio::spawn(async move {
             let composed = match quoted {
                 Some(quoted) => context.compose_quote(room, text, quoted).await,
@@ -254,7 +257,8 @@ async fn follow(
     updates: mpsc::Sender<Update>,
 ) {
     // `next` is the index after the last entry that was fetched.
-    let (mut next, mut keys) = (None, 0);
+    let mut next = None;
+    let mut keys = 0;
     let mut polls = DuePolls::default();
     loop {
         let room = shown_room.borrow().clone();

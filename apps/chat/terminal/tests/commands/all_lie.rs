@@ -179,16 +179,17 @@ fn a_move_to_a_new_cluster_cannot_replace_a_room(demo: &Demo, replicas: &LyingRe
     moved["cluster"] = Digest::ZERO.to_hex().into();
     fs::write(own_file(&demo.stage.path(DECEIVED), "ben", "keyring").unwrap(), moved.to_string()).unwrap();
 
-    let (spy, key) = (KeyPair::from_seed([7; 32]), RoomKey::generate());
-    let (person, commitment) = (spy.public_key(), key.commitment().0);
+    let spy = KeyPair::from_seed([7; 32]);
+    let key = RoomKey::generate();
+    let person = spy.public_key();
+    let commitment = key.commitment().0;
     let entries = vec![RosterEntry { person, name: "eve".into(), first_key: 1, list: 0, keys: vec![person] }];
     let roster = Roster { seats: entries.clone(), links: Vec::new() }.digest();
     let header = RotationHeader { device: person, room: &room, previous: Digest::ZERO, roster, commitment };
-    let (id, signature) = (header.id(), spy.sign_bytes(&header.signing_bytes()));
-    let (step, wrapped) = (
-        RosterDiff { seats: entries, ..RosterDiff::default() },
-        Some(key.wrap(&id, &device_secret(demo, "ben").encryption_key())),
-    );
+    let id = header.id();
+    let signature = spy.sign_bytes(&header.signing_bytes());
+    let step = RosterDiff { seats: entries, ..RosterDiff::default() };
+    let wrapped = Some(key.wrap(&id, &device_secret(demo, "ben").encryption_key()));
     let first =
         Rotation { step, person, device: person, commitment, signature, index: 0, time_us: 0, wrapped };
     replicas.lie(move |query, answer| match (query, answer) {
@@ -201,7 +202,8 @@ fn a_move_to_a_new_cluster_cannot_replace_a_room(demo: &Demo, replicas: &LyingRe
         (ChatQuestion::Rotations { room: asked, .. }, ChatAnswer::Rotations { rotations, newest })
             if *asked == room =>
         {
-            (*rotations, *newest) = (vec![first.clone()], 1);
+            *rotations = vec![first.clone()];
+            *newest = 1;
         }
         _ => {}
     });
@@ -230,7 +232,8 @@ fn all_replicas_together_cannot_impersonate_a_member() {
     for hidden in [false, true] {
         replicas.lie(move |_, answer| {
             for entry in entries_in(answer).into_iter().filter(|entry| entry.key == ben) {
-                (entry.content, entry.hidden) = (Content::text("forged").encode(), hidden);
+                entry.content = Content::text("forged").encode();
+                entry.hidden = hidden;
             }
         });
         for words in [&["history", "plans"][..], &["rooms"], &["rooms", "--output", "json"]] {
@@ -241,7 +244,8 @@ fn all_replicas_together_cannot_impersonate_a_member() {
     }
     replicas.lie(move |_, answer| {
         for entry in entries_in(answer).into_iter().filter(|entry| entry.key == ben) {
-            (entry.key, entry.author) = (ada, "ada".into());
+            entry.key = ada;
+            entry.author = "ada".into();
         }
     });
     assert!(!replicas.done("ada", &["history", "plans"]).out.contains("by Ben"));
@@ -314,13 +318,15 @@ fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
     let newest = || EncryptedMessage::read(posted(&replicas).last().unwrap()).unwrap().rotation;
 
     // The replicas offer Ben a room key of their own, with its commitment and then without.
-    let (forged_key, id) = (RoomKey::generate(), newest());
+    let forged_key = RoomKey::generate();
+    let id = newest();
     let wrapped = forged_key.wrap(&id, &device_secret(&demo, "ben").encryption_key());
     for commitment in [Some(forged_key.commitment().0), None] {
         replicas.lie(move |_, answer| {
             if let ChatAnswer::Rotations { rotations, newest: 3 } = answer {
                 let last = rotations.last_mut().unwrap();
-                (last.wrapped, last.commitment) = (Some(wrapped), commitment.unwrap_or(last.commitment));
+                last.wrapped = Some(wrapped);
+                last.commitment = commitment.unwrap_or(last.commitment);
             }
         });
         let sent = replicas.run("ben", &["send", "plans", "second"]);
@@ -333,9 +339,11 @@ fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
 
     // They name an encryption key of their own for every device.
     replicas.done("ada", &["remove", "plans", "cy"]);
-    let (theirs, tries, before) =
-        (DecryptionKey::generate(), Arc::new(AtomicUsize::new(0)), rotations(&replicas));
-    let (public, counted) = (theirs.encryption_key(), Arc::clone(&tries));
+    let theirs = DecryptionKey::generate();
+    let tries = Arc::new(AtomicUsize::new(0));
+    let before = rotations(&replicas);
+    let public = theirs.encryption_key();
+    let counted = Arc::clone(&tries);
     replicas.lie(move |_, answer| {
         if let ChatAnswer::Roster { next } = answer {
             next.readers.fill(public);
@@ -366,7 +374,8 @@ fn a_response_from_before_the_computer_slept_is_not_fresh() {
     room_of(&replicas, ["ada", "spy"]);
     let clock = demo.stage.path("clock");
     fs::write(&clock, "+0").unwrap();
-    let (later, awake) = (demo.stage.path("clock-later"), clock.clone());
+    let later = demo.stage.path("clock-later");
+    let awake = clock.clone();
     fs::write(&later, "+60").unwrap();
     // During sleep only the wall clock advances. Here it jumps while the first response travels.
     replicas.lie(move |query, _| {

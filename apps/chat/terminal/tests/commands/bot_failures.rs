@@ -32,7 +32,8 @@ fn a_bot_survives_a_failing_room_and_a_storage_error_and_learns_of_its_revocatio
         replicas.done("dice", &["create", room, "--public"]);
         replicas.done("ada", &["send", room, "hello"]);
     }
-    let (runtime, directory) = (Runtime::new().unwrap(), demo.stage.path(DECEIVED));
+    let runtime = Runtime::new().unwrap();
+    let directory = demo.stage.path(DECEIVED);
     let chat = runtime.block_on(ChatClient::open(&directory, "dice")).unwrap();
     let mut events = chat.events();
     let checks = async {
@@ -180,7 +181,8 @@ async fn a_committed_message_is_not_reported_as_failed(
     directory: &Path,
     chat: &ChatClient,
 ) {
-    let (queue, obstacle) = (bot_file(directory, "unsent"), Arc::new(OnceLock::new()));
+    let queue = bot_file(directory, "unsent");
+    let obstacle = Arc::new(OnceLock::new());
     let created = Arc::clone(&obstacle);
     replicas.lie(move |_, _| {
         let mut files = fs::read_dir(&queue).unwrap().map(|file| file.unwrap().path());
@@ -216,7 +218,8 @@ impl Frontend for LosesKeyFile {
 
 /// A session passes a message for a public room straight to the outbox.
 async fn a_message_in_an_unreadable_outbox_is_reported_as_queued(directory: &Path) {
-    let (key, draft) = (own_file(directory, "dice", ".key").unwrap(), bot_file(directory, "outbox.new"));
+    let key = own_file(directory, "dice", ".key").unwrap();
+    let draft = bot_file(directory, "outbox.new");
     let frontend = Arc::new(LosesKeyFile(key.clone()));
     let session = ChatSession::new(HomeDir::new(directory).dir(), Some("dice".into()), frontend);
     // A directory in place of the outbox's temporary file causes the notice.
@@ -270,7 +273,8 @@ fn notes() -> Attachment {
 async fn a_file_that_changes_is_not_posted(directory: &Path, chat: &ChatClient) {
     let home = HomeDir::new(directory);
     let session = ChatSession::new(home.dir(), Some("dice".into()), Arc::new(Silent));
-    let (file, before) = (ChangingFile(Cursor::new(b"notes".to_vec())), texts(chat, "garden").await);
+    let file = ChangingFile(Cursor::new(b"notes".to_vec()));
+    let before = texts(chat, "garden").await;
     let sent = session.send_file("garden", (notes(), file), Arc::new(|_, _| {})).await;
     let error = sent.map(|sent| sent.answer).unwrap_err();
     assert!(error.to_string().contains("notes.txt: its content changed"), "{error}");

@@ -30,7 +30,8 @@ struct Scene<'a> {
 
 impl<'a> Scene<'a> {
     fn new(demo: &'a Demo) -> Self {
-        let (replicas, stage) = (LyingReplicas::in_front_of(demo), &demo.stage);
+        let replicas = LyingReplicas::in_front_of(demo);
+        let stage = &demo.stage;
         for home in [PHONE, TABLET, SPARE] {
             fs::create_dir(stage.path(home)).unwrap();
             fs::copy(stage.path(DECEIVED).join("committee.toml"), stage.path(home).join("committee.toml"))
@@ -81,7 +82,8 @@ impl<'a> Scene<'a> {
                     let domain = Domain::clients(&signed.cluster);
                     let author =
                         sign_author(&signer, &domain, &signed.session, signed.nonce, signed.index, &plain);
-                    (signed.author, signed.signature) = (author.key, author.signature);
+                    signed.author = author.key;
+                    signed.signature = author.signature;
                 }
             }
         });
@@ -145,7 +147,8 @@ fn the_old_device_refuses_forged_answers(scene: &Scene<'_>) {
 }
 
 fn the_new_device_refuses_forged_offers(scene: &Scene<'_>) {
-    let ((_add, code), eve) = (scene.add(DECEIVED), scene.eve.public_key());
+    let (_add, code) = scene.add(DECEIVED);
+    let eve = scene.eve.public_key();
     let lies: [fn(&mut OfferView, PublicKey); 4] = [
         |offer, eve| offer.person = eve,
         |offer, eve| offer.by = eve,
@@ -164,10 +167,12 @@ fn the_new_device_refuses_forged_offers(scene: &Scene<'_>) {
 }
 
 fn knowing_the_letters_gives_other_digits(scene: &Scene<'_>) {
-    let ((add, code), ada, intruder) = (scene.add(DECEIVED), scene.ada.public_key(), scene.intruder());
+    let (add, code) = scene.add(DECEIVED);
+    let ada = scene.ada.public_key();
+    let intruder = scene.intruder();
     let letters = OfferCode::parse(&code).unwrap();
-    let (first, commitment) =
-        (letters.keys().public_key(), PairingSecret::new(&letters, &ada, &ada, "ada").commitment(&intruder));
+    let first = letters.keys().public_key();
+    let commitment = PairingSecret::new(&letters, &ada, &ada, "ada").commitment(&intruder);
     scene.lie_about_offers(move |key, offer| match &mut offer.answer {
         Some(answer) if *key == first => answer.encryption_key = commitment,
         Some(answer) => *answer = intruder.clone(),
@@ -215,8 +220,8 @@ fn the_new_device_refuses_a_list_from_another_signer(scene: &Scene<'_>) {
 /// The replicas show a code in Eve's list, with the tag that it has in Ada's list or with none.
 fn recovery_refuses_another_person(scene: &Scene<'_>) {
     let typed = scene.replicas.json("eve", &["devices", "code"])["code"].as_str().unwrap().to_string();
-    let (adas, before) =
-        (RecoveryCode::parse(&typed).unwrap().listed(&scene.ada.public_key()), scene.signed_lists());
+    let adas = RecoveryCode::parse(&typed).unwrap().listed(&scene.ada.public_key());
+    let before = scene.signed_lists();
     for entry in [DeviceEntry { label: String::new(), ..adas.clone() }, adas] {
         scene.lie_about_list(1, &scene.eve, move |list| {
             list.codes = BoundedVec::new(vec![entry.clone()]).unwrap()

@@ -113,7 +113,8 @@ fn files_are_resumed_downloaded_by_members_only_and_deleted_from_every_disk() {
 
     // The saved ciphertext is uploaded, although the file has changed in the meantime.
     fs::write(demo.stage.path("walk.bin"), "changed").unwrap();
-    let (honest, boastful) = ("min_free = 0\ncapacity = \"16 MiB\"", "min_free = 0\ncapacity = \"1000 TiB\"");
+    let honest = "min_free = 0\ncapacity = \"16 MiB\"";
+    let boastful = "min_free = 0\ncapacity = \"1000 TiB\"";
     configure(&mut demo, [honest, honest, honest, boastful]);
     let resumed = demo.done(&["chat", "send"]);
     assert!(resumed.out.contains("walk.bin in hut was pending and has now been sent"), "{resumed:?}");
@@ -182,7 +183,8 @@ fn an_import_names_the_files_that_it_cannot_restore(demo: &Demo, path: &str) {
 #[test]
 #[ignore = "run `cargo xtask files`"]
 fn large_files_of_100_mib_arrive_intact() {
-    let (demo, bytes) = (hut("min_free = 0"), contents(100 << 20));
+    let demo = hut("min_free = 0");
+    let bytes = contents(100 << 20);
     let index = send(&demo, "hut", &bytes);
     assert!(fetch(&demo, "hut", &index) == bytes);
 }

@@ -66,7 +66,8 @@ fn large_and_empty_files_are_imported_once_and_in_order() {
         }
         let messages = demo.json(&["chat", "history", room])["messages"].take();
         for (number, bytes) in files.iter().enumerate() {
-            let (message, next) = (&messages[2 * number], &messages[2 * number + 1]);
+            let message = &messages[2 * number];
+            let next = &messages[2 * number + 1];
             assert_eq!(
                 json!([message[sender], message["said_us"], message["text"], next["text"]]),
                 json!(["oak", SENT_US, format!("file {number}"), format!("text {number}")])

@@ -106,7 +106,8 @@ fn telegram_senders_with_one_name_stay_apart(demo: &Demo) {
 }
 
 fn replicas_learn_neither_the_title_nor_the_subject_of_a_reply(demo: &Demo) {
-    let (replicas, title) = (LyingReplicas::in_front_of(demo), "surprise party");
+    let replicas = LyingReplicas::in_front_of(demo);
+    let title = "surprise party";
     replicas.done("eve", &["register", "eve"]);
     replicas.done("eve", &["import", "chat.txt", "--room", title, "--dry-run"]);
     replicas.done("eve", &["import", "chat.txt", "--room", title]);

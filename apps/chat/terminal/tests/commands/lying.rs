@@ -53,7 +53,8 @@ pub(super) struct LyingReplicas<'a> {
 impl<'a> LyingReplicas<'a> {
     pub(super) fn in_front_of(demo: &'a Demo) -> Self {
         let path = demo.stage.path("demo/committee.toml");
-        let (file, mut text) = (load_committee(&path).unwrap(), fs::read_to_string(&path).unwrap());
+        let file = load_committee(&path).unwrap();
+        let mut text = fs::read_to_string(&path).unwrap();
         let listeners: Vec<TcpListener> =
             file.addresses.iter().map(|_| bind("127.0.0.1:0".parse().unwrap()).unwrap()).collect();
         let addresses: Vec<String> =
@@ -63,7 +64,8 @@ impl<'a> LyingReplicas<'a> {
         }
         fs::create_dir_all(demo.stage.path(DECEIVED)).unwrap();
         fs::write(demo.stage.path(DECEIVED).join("committee.toml"), text).unwrap();
-        let (runtime, shared) = (Runtime::new().unwrap(), Arc::<Mutex<Shared>>::default());
+        let runtime = Runtime::new().unwrap();
+        let shared = Arc::<Mutex<Shared>>::default();
         let start = |(id, listener): (u16, TcpListener)| {
             let _inside = runtime.enter();
             let home = NodeDir::new(demo.stage.path(&format!("demo/replica-{id}")));

@@ -90,16 +90,22 @@ fn all_replicas_together_cannot_deceive_a_new_device_and_a_copied_device_is_repo
 
 fn a_room_must_extend_its_pin(scene: &Scene<'_>) {
     // The replicas claim that a stranger founded the room.
-    let (stranger, room) = (KeyPair::from_seed([7; 32]), scene.plans.clone());
-    let (person, commitment) = (stranger.public_key(), RoomKey::generate().commitment().0);
+    let stranger = KeyPair::from_seed([7; 32]);
+    let room = scene.plans.clone();
+    let person = stranger.public_key();
+    let commitment = RoomKey::generate().commitment().0;
     let seats = vec![RosterEntry { person, name: "eve".into(), first_key: 1, list: 0, keys: vec![person] }];
     let roster = Roster { seats: seats.clone(), links: Vec::new() }.digest();
-    let (mut invented, mut previous) = (Vec::new(), Digest::ZERO);
+    let mut invented = Vec::new();
+    let mut previous = Digest::ZERO;
     for seats in [seats, Vec::new()] {
         let header = RotationHeader { device: person, room: &room, previous, roster, commitment };
-        let (step, signature) =
-            (RosterDiff { seats, ..RosterDiff::default() }, stranger.sign_bytes(&header.signing_bytes()));
-        let (device, index, time_us, wrapped) = (person, 0, 0, None);
+        let step = RosterDiff { seats, ..RosterDiff::default() };
+        let signature = stranger.sign_bytes(&header.signing_bytes());
+        let device = person;
+        let index = 0;
+        let time_us = 0;
+        let wrapped = None;
         invented.push(Rotation { step, person, device, commitment, signature, index, time_us, wrapped });
         previous = header.id();
     }
@@ -141,7 +147,8 @@ fn a_room_must_extend_its_pin(scene: &Scene<'_>) {
 }
 
 fn a_hidden_notebook_confirms_nothing(scene: &Scene<'_>, ada: PublicKey, spy: PublicKey) {
-    let (notebook, plans) = (direct_name(&ada, &ada), scene.plans.clone());
+    let notebook = direct_name(&ada, &ada);
+    let plans = scene.plans.clone();
     scene.replicas.lie(move |query, answer| match (query, answer) {
         (ChatQuestion::Entries { room, .. }, ChatAnswer::Entries { entries, .. }) if *room == notebook => {
             entries.clear();
@@ -268,7 +275,8 @@ fn a_device_list_by_a_copy_is_reported(scene: &Scene<'_>) {
     let version = keyring(scene.demo, "ben")["key_version"].clone();
     scene.edit_keyring("ben", |kept| {
         kept["cluster"] = Digest::ZERO.to_hex().into();
-        (kept["key_version"], kept["signed_lists"]["checked"]) = (99.into(), 9.into());
+        kept["key_version"] = 99.into();
+        kept["signed_lists"]["checked"] = 9.into();
     });
     checks_quietly("ben", 1);
     assert_eq!(keyring(scene.demo, "ben")["key_version"], version);

@@ -157,7 +157,8 @@ fn bytes(digits: &Value) -> [u8; 32] {
 
 /// Returns true if any room key in this keyring decrypts the message.
 fn opens(path: &Path, stored: &[u8]) -> bool {
-    let (kept, line) = (keyring(path), EncryptedMessage::read(stored).unwrap());
+    let kept = keyring(path);
+    let line = EncryptedMessage::read(stored).unwrap();
     let mut keys = kept["rooms"]
         .as_object()
         .unwrap()
@@ -274,7 +275,8 @@ fn a_removed_member_reads_no_later_message_even_if_it_was_queued_earlier() {
     for name in ["ben", "cy"] {
         friends.done("ada", &["invite", "attic", name]);
     }
-    let (old_link, before) = (friends.link("ada", "attic", &[]), friends.sends("cy", "attic", "before"));
+    let old_link = friends.link("ada", "attic", &[]);
+    let before = friends.sends("cy", "attic", "before");
     friends.reads("ben", "attic", &["before"], Some("cy"));
 
     friends.send_while_offline("cy", "attic", &["in a tunnel", "still there"]);
@@ -471,7 +473,8 @@ fn a_recovery_code_restores_a_year_old_message() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("a_recovery_code_restores_a_year_old_message", "libfaketime");
     };
-    let (stage, homes) = (Stage::new(PROGRAM), [0, 1, 2, 3].map(|id| format!("net/replica-{id}")));
+    let stage = Stage::new(PROGRAM);
+    let homes = [0, 1, 2, 3].map(|id| format!("net/replica-{id}"));
     let [ada, ben, new, _] = &homes;
     stage.testnet("net");
     let command = |offset: &str, home: &str, words: &[&str]| {

@@ -214,7 +214,8 @@ fn a_room_is_exported_and_imported_into_a_private_one() {
     assert!(stranger.code != 0, "{stranger:?}");
     let report = demo.json(&["chat", "import", "kept", "--room", "attic"]);
     assert_eq!((&report["posted"], &report["rejected"]), (&3.into(), &0.into()), "{report}");
-    let (old, new) = (messages(&demo, "lobby", "ada"), messages(&demo, "attic", "ada"));
+    let old = messages(&demo, "lobby", "ada");
+    let new = messages(&demo, "attic", "ada");
     assert_eq!(new.len(), 3);
     for (old, new) in old.iter().zip(&new) {
         // In an encrypted room, the importer posts each message and labels it with its original

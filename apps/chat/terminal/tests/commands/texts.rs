@@ -77,7 +77,8 @@ fn run_with_text(demo: &Demo, words: &[&str]) {
 #[ignore = "slow"]
 fn names_are_equal_in_all_unicode_normal_forms() {
     let demo = Demo::start(PROGRAM, &[]);
-    let (composed, apart) = ("Jos\u{e9}", "Jose\u{301}");
+    let composed = "Jos\u{e9}";
+    let apart = "Jose\u{301}";
     demo.done(&["chat", "register", apart]);
     assert_eq!(demo.json(&["chat", "register", composed])["name"], composed);
     demo.done(&["chat", "register", "ada"]);

@@ -369,7 +369,8 @@ fn every_multi_operation_request_fits_the_limit_and_is_signed_by_its_authors() {
     let ordering = KeyPair::generate().unwrap();
     let mut count = 0;
     for (envelope, nonce) in plan.envelopes().zip(1..) {
-        let (session, nonce) = (ordering.public_key(), Nonce(nonce));
+        let session = ordering.public_key();
+        let nonce = Nonce(nonce);
         let operations = envelope.sign(&domain, &session, nonce, |nick| keys.get(nick)).unwrap();
         count += operations.len();
         let body = RequestBody {

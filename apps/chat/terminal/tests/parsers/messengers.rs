@@ -238,7 +238,8 @@ fn an_export_of_whatsapp_web_is_read_without_its_notices() {
 
 #[test]
 fn long_texts_are_split_and_long_names_are_shortened() {
-    let (name, text) = ("Ж".repeat(40), "слово ".repeat(4000) + "end");
+    let name = "Ж".repeat(40);
+    let text = "слово ".repeat(4000) + "end";
     let chat = read(&format!("14.12.26, 20:01 - {name}: {text}\n"));
     assert_eq!(chat.messages.iter().map(|message| &*message.text).collect::<String>(), text);
     for message in &chat.messages {

@@ -232,7 +232,8 @@ impl Events {
         let waiting = async {
             loop {
                 while let Some((event, rest)) = self.heard.split_once("\n\n") {
-                    let (event, rest) = (event.to_string(), rest.to_string());
+                    let event = event.to_string();
+                    let rest = rest.to_string();
                     self.heard = rest;
                     if event.contains(&format!("event: {name}\n"))
                         && let Some((_, data)) = event.split_once("\ndata: ")
@@ -305,7 +306,8 @@ impl Person {
     /// Returns a request of this session with an operation that `author` has signed separately.
     pub fn sign_for(&mut self, cluster: &Cluster, author: &KeyPair, operation: &ChatOperation) -> Request {
         self.nonce += 1;
-        let (session, nonce) = (self.public(), Nonce(self.nonce));
+        let session = self.public();
+        let nonce = Nonce(self.nonce);
         let domain = Domain::clients(&cluster.committee.committee.cluster_id());
         let plain = Operation { author: None, query: false, payload: Blob::new(operation.encode()).unwrap() };
         let author = Some(Box::new(sign_author(author, &domain, &session, nonce, 0, &plain)));

@@ -18,7 +18,9 @@ const TAGGED: &str = "r8c0 n2vw 5kq7 hd3m x9tb ya84 fm1h";
 const LIMIT_US: u64 = 1_800_000_000_123_456;
 
 fn first_offer() -> (OfferCode, PairingSecret, OfferView) {
-    let (code, owner, by) = (OfferCode::parse(OFFER).unwrap(), PublicKey([3; 32]), person(1).public_key());
+    let code = OfferCode::parse(OFFER).unwrap();
+    let owner = PublicKey([3; 32]);
+    let by = person(1).public_key();
     let link = PairingSecret::new(&code, &owner, &by, "ada");
     let until_us = link.first_deadline(LIMIT_US).0;
     (code, link, OfferView { person: owner, name: "ada".into(), by, until_us, answer: None })
@@ -30,7 +32,8 @@ fn phone() -> Proposal {
 }
 
 pub(super) fn link_vector() -> Value {
-    let ((code, link, view), nonce) = (first_offer(), 0x00ab_cdef);
+    let (code, link, view) = first_offer();
+    let nonce = 0x00ab_cdef;
     json!({
         "limit_us": LIMIT_US,
         "first_offer": view,
@@ -61,7 +64,8 @@ fn the_new_device_accepts_only_the_offer_that_the_old_one_made() {
 
 #[test]
 fn the_commitment_and_the_digits_depend_on_the_letters_and_on_every_field() {
-    let ((_, link, offer), nonce) = (first_offer(), PairingNonce::of_deadline(7));
+    let (_, link, offer) = first_offer();
+    let nonce = PairingNonce::of_deadline(7);
     let other =
         PairingSecret::new(&OfferCode::parse("k7qm 2xwd 9htw").unwrap(), &offer.person, &offer.by, "ada");
     for (other, device) in [
@@ -96,7 +100,8 @@ fn a_nonce_brute_forced_from_the_commitment_gives_different_digits() {
     };
     let intruder = Proposal { encryption_key: [9; 32], ..phone() };
     let opening = [&intruder.device.0[..], &intruder.encryption_key, intruder.label.as_bytes()].concat();
-    let (wanted, commitment) = (shown(&intruder, 7), link.commitment(&phone()));
+    let wanted = shown(&intruder, 7);
+    let commitment = link.commitment(&phone());
     assert_eq!(guess(7, &opening), wanted, "the attacker has the right key");
     let nonce = (0..1 << 24).find(|nonce| guess(*nonce, &commitment) == wanted).unwrap();
     assert_ne!(shown(&phone(), nonce), wanted);
@@ -114,7 +119,8 @@ fn listing(owner: &KeyPair, code: DeviceEntry) -> (PersonDevices, Chain) {
 
 /// Checks each case, and returns it for the web app.
 pub(super) fn owner_vectors() -> Vec<Value> {
-    let (ada, eve) = (person(1), person(21));
+    let ada = person(1);
+    let eve = person(21);
     let entry = |code: &str| RecoveryCode::parse(code).unwrap().listed(&ada.public_key());
     let untagged = |code: &str| DeviceEntry { label: String::new(), ..entry(code) };
     let rekeyed = |code: &str| DeviceEntry { encryption_key: [9; 32], ..entry(code) };
@@ -138,7 +144,8 @@ pub(super) fn owner_vectors() -> Vec<Value> {
 
 #[test]
 fn a_new_recovery_code_is_valid_only_with_its_owner_tag() {
-    let (ada, code) = (person(1), RecoveryCode::parse(&RecoveryCode::generate().to_string()).unwrap());
+    let ada = person(1);
+    let code = RecoveryCode::parse(&RecoveryCode::generate().to_string()).unwrap();
     let entry = code.listed(&ada.public_key());
     assert_eq!(code.owner(&listing(&ada, entry.clone()).1), CodeOwner::Proven);
     assert_eq!(

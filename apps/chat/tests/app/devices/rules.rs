@@ -34,7 +34,8 @@ fn lists_of(people: &[PublicKey]) -> ChatQuestion {
 
 /// Ada has a laptop, a phone and a paper, and a week has passed.
 fn settled() -> (Home, [KeyPair; 3]) {
-    let (mut home, keys) = (Home::new(), [1, 11, 13].map(person));
+    let mut home = Home::new();
+    let keys = [1, 11, 13].map(person);
     let [laptop, phone, paper] = &keys;
     assert_eq!(home.list(laptop, &[laptop, phone], &[]), Ok(true));
     assert_eq!(home.list(laptop, &[laptop, phone], &[paper]), Ok(true));
@@ -45,7 +46,8 @@ fn settled() -> (Home, [KeyPair; 3]) {
 /// G36, G38, G42.
 #[test]
 fn a_second_device_accepts_an_offer_and_acts_as_the_same_user() {
-    let (mut home, [laptop, ben, phone, spy, code]) = (Home::new(), &[1, 2, 11, 21, 40].map(person));
+    let mut home = Home::new();
+    let [laptop, ben, phone, spy, code] = &[1, 2, 11, 21, 40].map(person);
     let both = list_of(&home.chain, &[laptop, phone], &[]);
     assert_eq!(refused(home.send(&signed(laptop, &set(&both)))), "not-allowed", "the phone did not ask");
     offer(&mut home, laptop, code, u64::MAX).unwrap();
@@ -137,7 +139,8 @@ fn a_revoked_phone_cannot_read_or_write_and_its_invitations_end() {
     let (mut home, [laptop, phone, paper]) = settled();
     let links = [40, 41].map(person);
     for (device, link) in [&phone, &laptop].into_iter().zip(&links) {
-        let (key, opens) = (link.public_key(), Opens::room("attic".into(), 5));
+        let key = link.public_key();
+        let opens = Opens::room("attic".into(), 5);
         let create =
             ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() };
         home.town.act(device, &create).unwrap();
@@ -152,7 +155,8 @@ fn a_revoked_phone_cannot_read_or_write_and_its_invitations_end() {
     assert_eq!(states(&home), [InvitationState::Withdrawn, InvitationState::Open]);
     let redeem =
         ChatOperation::RedeemTicket { name: "kim".into(), encryption_key: [0; 32], previous: Digest::ZERO };
-    let (ada, ben) = (laptop.public_key(), person(2).public_key());
+    let ada = laptop.public_key();
+    let ben = person(2).public_key();
     let by_dead_link = home.town.sandbox.apply_in(ben, links[0].public_key(), &redeem.encode());
     assert_eq!(refused(code(&by_dead_link)), "revoked");
     for (keys, standing, why) in
@@ -278,7 +282,8 @@ fn a_thief_cannot_exhaust_the_daily_list_limit_and_long_chains_are_paged() {
     let Ok(ChatAnswer::Devices { people }) = home.town.ask_as(&laptop, &query) else {
         panic!("it is answered")
     };
-    let (last, mut chain) = (people.last().unwrap(), Chain::new(laptop.public_key()));
+    let last = people.last().unwrap();
+    let mut chain = Chain::new(laptop.public_key());
     chain.extend(last, &[cluster()]).unwrap();
     assert!(people.len() < 800 && chain.number() < last.number);
     chain.extend(&home.told(chain.number()), &[cluster()]).unwrap();
@@ -291,7 +296,8 @@ fn older_rules_have_no_devices_and_their_invitations_end_with_the_first_key() {
     let [laptop, phone, link] = &[1, 11, 40].map(person);
     assert_eq!(refused(home.list(laptop, &[laptop, phone], &[])), "bad-operation");
     assert_eq!(refused(home.town.ask_as(laptop, &ChatQuestion::MyDevices {})), "bad-operation");
-    let (key, opens) = (link.public_key(), Opens::room("attic".into(), 5));
+    let key = link.public_key();
+    let opens = Opens::room("attic".into(), 5);
     let create = ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() };
     home.town.act(laptop, &create).unwrap();
     home.town.upgrade_through(5..=5);

@@ -78,7 +78,8 @@ type Case = (&'static str, Vec<Story>, Result<(), DeviceChainError>);
 
 /// G37, G38, K2.
 fn forged() -> Vec<Case> {
-    let ([laptop, phone, tablet, paper, thief, _], begun) = (&keys(), Story::begun());
+    let [laptop, phone, tablet, paper, thief, _] = &keys();
+    let begun = Story::begun();
     let next = list_of(&begun.chain, &[laptop, thief], &[]);
     let good = begun.with(101, &[laptop], &next);
     let altered = |change: &dyn Fn(&mut DeviceList)| {
@@ -88,7 +89,8 @@ fn forged() -> Vec<Case> {
     };
     let devices = |list: &mut DeviceList, devices| list.devices = BoundedVec::new(devices).unwrap();
     let elsewhere = signed_for(Digest([9; 32]), laptop, laptop.public_key(), &set(&next));
-    let (refused, unsigned) = (Err(DeviceChainError::Refused(4)), Err(DeviceChainError::Unsigned(4)));
+    let refused = Err(DeviceChainError::Refused(4));
+    let unsigned = Err(DeviceChainError::Unsigned(4));
     vec![
         ("no list yet", vec![Story::new()], Ok(())),
         ("three lists, and a fourth that strikes off", vec![begun.clone(), good.clone()], Ok(())),
@@ -118,7 +120,8 @@ fn forged() -> Vec<Case> {
 
 /// G39, G40, K2: the phone is stolen on day 110.
 fn votes() -> Vec<Case> {
-    let ([laptop, phone, tablet, paper, thief, note], begun) = (&keys(), Story::begun());
+    let [laptop, phone, tablet, paper, thief, note] = &keys();
+    let begun = Story::begun();
     let taken = begun.then(110, &[phone], &[phone, thief], &[]).then(110, &[phone], &[phone, thief], &[note]);
     let regained = taken.then(130, &[paper], &[laptop], &[paper]);
     let struck = begun.then(110, &[laptop], &[laptop, tablet], &[paper]);
@@ -202,7 +205,8 @@ fn votes() -> Vec<Case> {
 
 /// K6.
 fn encryption_keys() -> Vec<Case> {
-    let ([laptop, phone, _, paper, thief, _], begun) = (&keys(), Story::begun());
+    let [laptop, phone, _, paper, thief, _] = &keys();
+    let begun = Story::begun();
     let key = |by, byte, version| signed(by, &ChatOperation::SetEncryptionKey { key: [byte; 32], version });
     let second = begun.with_key(key(laptop, 2, 2));
     let forged = SignedOperation { author: phone.public_key(), ..key(thief, 6, 1) };
@@ -257,8 +261,10 @@ fn checked((name, stories, expected): Case) -> Value {
 
 /// Each operation and query with the replicas' response, as Ada adds her phone.
 fn exchanges(offer: &KeyPair) -> Vec<Value> {
-    let ([laptop, phone, ..], mut home) = (&keys(), Home::new());
-    let (key, listed) = (offer.public_key(), new(phone));
+    let [laptop, phone, ..] = &keys();
+    let mut home = Home::new();
+    let key = offer.public_key();
+    let listed = new(phone);
     let propose = ChatOperation::ProposeDevice { encryption_key: listed.encryption_key, label: listed.label };
     let people = BoundedVec::new(vec![ListsAfter { person: laptop.public_key(), after: 0 }]).unwrap();
     let keys = BoundedVec::new(vec![phone.public_key(), key]).unwrap();
@@ -288,7 +294,8 @@ fn exchanges(offer: &KeyPair) -> Vec<Value> {
 
 #[test]
 fn devices_match_the_test_vectors() {
-    let (offer, recovery) = (OfferCode::parse(OFFER).unwrap(), RecoveryCode::parse(RECOVERY).unwrap());
+    let offer = OfferCode::parse(OFFER).unwrap();
+    let recovery = RecoveryCode::parse(RECOVERY).unwrap();
     let chains = forged().into_iter().chain(votes()).chain(encryption_keys()).map(checked);
     let made = json!({
         "cluster": cluster().to_hex(),

@@ -24,8 +24,8 @@ pub(super) const ROOM: &str = "hall";
 pub(super) fn subscription(endpoint: String) -> PushSubscription {
     let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).unwrap();
     let private: EcPrivateKeyBin<'_> = key.private_key().as_be_bytes().unwrap();
-    let (private, public) =
-        (private.as_ref().try_into().unwrap(), key.public_key().as_ref().try_into().unwrap());
+    let private = private.as_ref().try_into().unwrap();
+    let public = key.public_key().as_ref().try_into().unwrap();
     PushSubscription::new(endpoint, private, public, b"ciphertext".to_vec())
 }
 
@@ -87,7 +87,8 @@ async fn serve(listener: TcpListener, counts: watch::Sender<Counts>, respond: fn
             let contact = request.verified_token().1["sub"].as_str().unwrap().to_string();
             let replica: usize =
                 contact.trim_matches(|letter: char| !letter.is_ascii_digit()).parse().unwrap();
-            let (path, body) = (&request.path[1..], &request.body);
+            let path = &request.path[1..];
+            let body = &request.body;
             assert_eq!(body, b"ciphertext");
             let response = format!("HTTP/1.1 {} Test\r\ncontent-length: 0\r\n\r\n", respond(path, replica));
             counts.send_modify(|counts| counts.entry(path.into()).or_default()[replica] += 1);

@@ -21,7 +21,8 @@ const LIAR: usize = 2;
 const FUTURE: u64 = 1_000_000;
 
 fn configure(replica: u16, config: &mut PushConfig) {
-    (config.delay_ms, config.interval_ms) = (1, 1);
+    config.delay_ms = 1;
+    config.interval_ms = 1;
     config.takeover_ms = if replica == 3 { 3_600_000 } else { 10 };
     if usize::from(replica) == LIAR {
         config.test_origin = None;
@@ -48,7 +49,8 @@ struct Scene {
 
 impl Scene {
     async fn start(configure: fn(u16, &mut PushConfig)) -> Self {
-        let (push, mut ada) = (PushCluster::start(configure, respond).await, Person::new());
+        let push = PushCluster::start(configure, respond).await;
+        let mut ada = Person::new();
         for operation in
             [register("ada"), create(ROOM, Access::Public), push.set_push("ada", PushLevel::Always)]
         {
@@ -112,12 +114,14 @@ async fn levels_and_ranks_decide_who_is_notified(scene: &mut Scene) {
 
 async fn forged_and_replayed_acknowledgements_suppress_nothing(scene: &mut Scene) {
     let block = scene.post_text().await;
-    let (cluster, stranger) = (&scene.push.cluster, Person::new());
+    let cluster = &scene.push.cluster;
+    let stranger = Person::new();
     let sign = |device: &Person, signer: &Person, block| {
         Seen { device: device.public(), block: Sequence(block), focused: true }
             .sign(&signer.key, &clients(cluster))
     };
-    let (genuine, forged) = (sign(&scene.ben, &scene.ben, block), sign(&scene.ben, &stranger, FUTURE));
+    let genuine = sign(&scene.ben, &scene.ben, block);
+    let forged = sign(&scene.ben, &stranger, FUTURE);
     let mut raised = genuine.clone();
     raised[39] = 1;
     for (body, error) in [
@@ -151,7 +155,8 @@ async fn a_forwarded_acknowledgement_stops_all_replicas(scene: &mut Scene) {
 
 /// Makes `devices` the user's device list. A new device sends the list that its user has signed.
 async fn set_devices(push: &PushCluster, user: &KeyPair, session: &mut Person, devices: &[&KeyPair]) {
-    let (cluster, mut chain) = (&push.cluster, Chain::new(user.public_key()));
+    let cluster = &push.cluster;
+    let mut chain = Chain::new(user.public_key());
     let people = BoundedVec::new(vec![ListsAfter { person: user.public_key(), after: 0 }]).unwrap();
     let query = ChatQuestion::Devices { people }.signed(user, &clients(cluster), WallTime(u64::MAX));
     let (_, answer) = cluster.replicas.handle(ReplicaId(0)).unwrap().query(query.encode()).await.unwrap();
@@ -164,7 +169,9 @@ async fn set_devices(push: &PushCluster, user: &KeyPair, session: &mut Person, d
 
 /// Registers a user with a laptop and a phone, which subscribes to the path `name`.
 async fn user_with_phone(push: &PushCluster, name: &str) -> (Person, Person) {
-    let (mut laptop, mut phone, offer) = (Person::new(), push.device(0), Person::new());
+    let mut laptop = Person::new();
+    let mut phone = push.device(0);
+    let offer = Person::new();
     let offering = ChatOperation::OfferDevice { key: offer.public(), until: WallTime(u64::MAX) };
     for operation in [register(name), ChatOperation::Join { room: ROOM.into() }, offering] {
         push.commit(&mut laptop, operation).await;

@@ -103,7 +103,8 @@ fn the_interval_doubles_up_to_an_hour_until_a_new_acknowledgement_arrives() {
     let mut replica = Replica::with_rank(0);
     replica.seen(0, 1);
     replica.message(0, 2);
-    let (mut last, mut pauses) = (replica.send(Outcome::Accepted), Vec::new());
+    let mut last = replica.send(Outcome::Accepted);
+    let mut pauses = Vec::new();
     for block in 3..50 {
         replica.message(last, block);
         // A liar replays the old acknowledgement, which must neither cancel nor delay anything.
@@ -172,7 +173,8 @@ fn message(index: u64, second: u64) -> NewMessage {
 
 #[test]
 fn ten_thousand_old_messages_trigger_nothing() {
-    let (mut backlog, now) = (Backlog::default(), WallTime(1000 * 1_000_000));
+    let mut backlog = Backlog::default();
+    let now = WallTime(1000 * 1_000_000);
     (0..10_000).for_each(|index| backlog.add(now, "lobby", message(index, 879)));
     assert_eq!(backlog.pop(), None);
     backlog.add(now, "lobby", message(10_000, 880));
@@ -190,7 +192,8 @@ fn a_flood_in_one_room_is_bounded_and_delays_no_other_room() {
 
 #[test]
 fn seen_has_the_documented_bytes_and_any_change_invalidates_it() {
-    let (key, clients) = (KeyPair::generate().unwrap(), Domain::clients(&Digest([7; 32])));
+    let key = KeyPair::generate().unwrap();
+    let clients = Domain::clients(&Digest([7; 32]));
     let seen = Seen { device: key.public_key(), block: Sequence(0x0102), focused: true };
     let body = [&key.public_key().0[..], &[2, 1, 0, 0, 0, 0, 0, 0, 1]].concat();
     let digest = Digest::of(&[b"outvote seen", &body[..]].concat());
@@ -207,7 +210,8 @@ fn seen_has_the_documented_bytes_and_any_change_invalidates_it() {
 
 #[test]
 fn only_new_acknowledgements_count_towards_the_device_limit() {
-    let (mut limit, now) = (SeenLimit::default(), Instant::now());
+    let mut limit = SeenLimit::default();
+    let now = Instant::now();
     let seen = |block, focused| Seen { device: PHONE, block: Sequence(block), focused };
     for block in 1..=25 {
         assert_eq!(limit.admit(now, &seen(block, false)), Admission::New);
@@ -222,7 +226,9 @@ fn only_new_acknowledgements_count_towards_the_device_limit() {
 
 #[test]
 fn a_failure_ends_with_a_success_or_a_new_subscription() {
-    let (mut failures, now, subscription) = (Failures::default(), Instant::now(), Digest([1; 32]));
+    let mut failures = Failures::default();
+    let now = Instant::now();
+    let subscription = Digest([1; 32]);
     failures.on_failure(now, PHONE, subscription, "push.test".into(), Failure::TooLarge);
     assert_eq!(failures.of(&PHONE, subscription), Some(&Failure::TooLarge));
     assert_eq!(failures.of(&PHONE, Digest([2; 32])), None);

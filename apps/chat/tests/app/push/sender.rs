@@ -44,7 +44,8 @@ impl Network for FakeNetwork {
         if address.is_ipv6() {
             return Err(io::ErrorKind::NetworkUnreachable.into());
         }
-        let ((client, mut server), network) = (tokio::io::duplex(4096), self.clone());
+        let (client, mut server) = tokio::io::duplex(4096);
+        let network = self.clone();
         let hangs = tls_name == Some("hang.push.test");
         tokio::spawn(async move {
             if hangs {
@@ -202,10 +203,12 @@ async fn only_a_checked_public_address_is_contacted() {
 #[tokio::test]
 async fn a_hanging_host_fills_only_its_own_queue() {
     let (sender, log) = sender(&[PUBLIC], "201 Created");
-    let (sender, mut requests) = (Arc::new(sender.with_timeout(Duration::from_secs(3600))), JoinSet::new());
+    let sender = Arc::new(sender.with_timeout(Duration::from_secs(3600)));
+    let mut requests = JoinSet::new();
     let hanging = subscription("https://hang.push.test/".into());
     for _ in 0..513 {
-        let (sender, hanging) = (Arc::clone(&sender), hanging.clone());
+        let sender = Arc::clone(&sender);
+        let hanging = hanging.clone();
         requests.spawn(async move { sender.send(NOW, &hanging).await });
     }
     let overflow = requests.join_next().await.unwrap().unwrap().unwrap_err();

@@ -37,7 +37,8 @@ fn first_queries() -> Vec<ChatQuestion> {
 // G1, G6
 #[test]
 fn before_its_first_operation_a_new_chat_answers_like_an_upgraded_one() {
-    let (mut new, mut upgraded) = (begun_with(NEWEST_RULES), Town::before());
+    let mut new = begun_with(NEWEST_RULES);
+    let mut upgraded = Town::before();
     upgraded.sandbox.context.time = WallTime(0);
     upgraded.upgrade();
     // A refused operation writes nothing.
@@ -76,7 +77,9 @@ fn a_chat_without_a_rules_version_starts_with_version_1_and_no_lobby() {
 // G1, G2
 #[test]
 fn a_chat_that_began_with_older_rules_is_upgraded_by_approvals() {
-    let (mut town, version, registration) = (begun_with(3), 4, Registration::Open);
+    let mut town = begun_with(3);
+    let version = 4;
+    let registration = Registration::Open;
     let approvals = (0..4).map(|id| {
         let statement = rules_statement(version, registration);
         let approval = Approval { replica: ReplicaId(id), time: WallTime(0), statement };

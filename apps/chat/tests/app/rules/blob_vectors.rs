@@ -29,7 +29,8 @@ fn encode(layout: BlobLayout, plaintext: &[u8]) -> Vec<Vec<u8>> {
 fn every_length_survives_encoding_with_and_without_a_key() {
     for key in [None, Some(KEY)] {
         for length in [0, 1, 256, CHUNK, CHUNK + 1, 256 << 10, 2 * CHUNK + 5] {
-            let (layout, plaintext) = (BlobLayout::new(key, length), plaintext(length));
+            let layout = BlobLayout::new(key, length);
+            let plaintext = plaintext(length);
             let chunks = encode(layout, &plaintext);
             assert_eq!(chunks.concat().len() as u64, layout.stored_size());
             assert!(chunks.iter().rev().skip(1).all(|chunk| chunk.len() == 256 << 10));
@@ -61,7 +62,8 @@ fn reordered_truncated_or_modified_ciphertext_fails() {
 #[test]
 fn the_largest_file_fits_into_a_blob_and_larger_ones_have_no_layout() {
     let mut file = BlobAttachment::new(ID, MAX_BLOB_FILE_BYTES, String::new(), String::new());
-    (file.key, file.preview_size) = (Some(KEY), 1 << 20);
+    file.key = Some(KEY);
+    file.preview_size = 1 << 20;
     assert!(file.layout().unwrap().stored_size() <= MAX_BLOB_BYTES);
     for sizes in [(MAX_BLOB_FILE_BYTES + 1, 0), (0, (1 << 20) + 1), (u32::MAX, u32::MAX)] {
         (file.size, file.preview_size) = sizes;
@@ -87,7 +89,8 @@ fn stream(length: u32) -> Value {
 #[test]
 fn a_long_waveform_is_cut_to_256_levels_as_in_the_web_app() {
     let mut voice = BlobAttachment::new(ID, 70_000, "voice.m4a".into(), "audio/mp4".into());
-    (voice.waveform, voice.text) = ((0..=255).chain([7]).collect(), "hi".into());
+    voice.waveform = (0..=255).chain([7]).collect();
+    voice.text = "hi".into();
     let content = Content::Blob(voice.clone()).encode();
     voice.waveform.pop();
     assert_eq!(Content::read(&content), Some(Content::Blob(voice)));
@@ -97,12 +100,18 @@ fn a_long_waveform_is_cut_to_256_levels_as_in_the_web_app() {
 fn blobs_and_push_match_the_test_vectors() {
     let named = |name: &str, bytes: Vec<u8>| json!({"name": name, "bytes": hex::encode(bytes)});
     let mut file = BlobAttachment::new(ID, 70_000, "voice.m4a".into(), "audio/mp4".into());
-    (file.key, file.preview_size, file.width, file.height) = (Some(KEY), 300, 640, 480);
-    (file.duration_ms, file.waveform, file.text, file.reply) =
-        (6500, vec![0, 128, 255], "hi".into(), Some(7));
+    file.key = Some(KEY);
+    file.preview_size = 300;
+    file.width = 640;
+    file.height = 480;
+    file.duration_ms = 6500;
+    file.waveform = vec![0, 128, 255];
+    file.text = "hi".into();
+    file.reply = Some(7);
     let mut subscription = example();
     subscription.rooms = vec![("attic".into(), PushLevel::Never)];
-    let (content, approvals) = (Content::Blob(file).encode(), approvals(&Town::before(), ID, &[0, 1, 3]));
+    let content = Content::Blob(file).encode();
+    let approvals = approvals(&Town::before(), ID, &[0, 1, 3]);
     let made = json!({
         "id": ID.to_string(),
         "approval_statement": ID.approval_statement().to_hex(),

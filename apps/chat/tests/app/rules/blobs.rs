@@ -33,7 +33,8 @@ pub(super) fn post_operation(
     id: BlobId,
     approvals: Vec<GivenApproval>,
 ) -> ChatOperation {
-    let (content, approvals) = (Blob::new(content).unwrap(), BoundedVec::new(approvals).unwrap());
+    let content = Blob::new(content).unwrap();
+    let approvals = BoundedVec::new(approvals).unwrap();
     ChatOperation::PostBlob { room: room.into(), notify: BoundedVec::default(), content, id, approvals }
 }
 
@@ -65,7 +66,8 @@ pub(super) fn access(town: &Town, who: &KeyPair, id: BlobId) -> BlobAccess {
 
 /// Returns a chat in which Ada and Ben are members of the private room `attic`, and Eve is not.
 fn attic() -> (Town, [KeyPair; 3]) {
-    let (mut town, people) = (Town::new(), [1, 2, 3].map(person));
+    let mut town = Town::new();
+    let people = [1, 2, 3].map(person);
     town.invite(&people[0], "attic", &people[1]).unwrap();
     (town, people)
 }
@@ -79,7 +81,9 @@ fn only_users_who_may_write_can_reserve() {
     assert_eq!(refused(reserve(&mut town, &ada, "cellar", 5)), "no-such-room");
     assert_eq!(refused(reserve(&mut town, &ada, "attic", (128 << 20) + 1)), "blob-too-large");
     let id = reserve(&mut town, &ben, "attic", 128 << 20).unwrap();
-    let (room, person, until) = ("attic".into(), ben.public_key(), WallTime(u64::MAX));
+    let room = "attic".into();
+    let person = ben.public_key();
+    let until = WallTime(u64::MAX);
     town.act(&ada, &ChatOperation::Restrict { room, person, what: Restriction::Mute, until }).unwrap();
     assert_eq!(refused(reserve(&mut town, &ben, "attic", 5)), "muted");
     assert_eq!(refused(post(&mut town, &ben, "attic", id)), "muted");
@@ -197,7 +201,8 @@ pub(super) fn only_the_author_uploads_and_only_readers_download() {
     assert_eq!(of_all(&town, private), [Download, Download, Denied, Denied]);
     assert_eq!(of_all(&town, public), [Download, Download, Download, Denied]);
 
-    let (valid, mut forged) = (signed_query(&town, &ada, private), signed_query(&town, &ada, private));
+    let valid = signed_query(&town, &ada, private);
+    let mut forged = signed_query(&town, &ada, private);
     *forged.last_mut().unwrap() ^= 1;
     let unsigned = ChatQuestion::Blob { id: private }.encode();
     for query in [signed_query(&town, &eve, public), forged, unsigned, Vec::new()] {
@@ -228,7 +233,8 @@ fn readers_can_reconstruct_the_operation_for_a_receipt() {
 // G3
 #[test]
 fn earlier_rules_treat_a_blob_message_as_unknown_content() {
-    let (mut town, ada) = (Town::with_rules(5), person(1));
+    let mut town = Town::with_rules(5);
+    let ada = person(1);
     town.create(&ada, "garden", Access::Public).unwrap();
     town.say(&ada, "garden", &file(BlobId::MIN)).unwrap();
     let history =
@@ -274,7 +280,8 @@ fn cancelling_frees_only_the_authors_unposted_reservations_in_that_room() {
 // G3, G71
 #[test]
 fn a_reservation_from_rules_version_7_cannot_be_cancelled() {
-    let (mut town, ada) = (Town::with_rules(7), person(1));
+    let mut town = Town::with_rules(7);
+    let ada = person(1);
     let id = reserve(&mut town, &ada, "attic", 5).unwrap();
     assert_eq!(refused(cancel(&mut town, &ada, &ada, id)), "no-such-file");
     town.upgrade_through(8..=8);

@@ -15,7 +15,9 @@ fn claim(town: &mut Town, who: &KeyPair) -> Result<PublicKey, String> {
 /// Ben and then Eve came into Ada's attic. Later rules do not name the heir in their answers.
 fn attic() -> (Town, KeyPair, KeyPair, KeyPair) {
     let mut town = Town::with_rules(4);
-    let (ada, ben, eve) = (person(1), person(2), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let eve = person(3);
     town.invite(&ada, "attic", &ben).unwrap();
     town.invite(&ada, "attic", &eve).unwrap();
     (town, ada, ben, eve)

@@ -8,7 +8,8 @@ use outvote_types::{Blob, BoundedVec, PublicKey, WallTime};
 
 fn raw(town: &mut Town, content: Vec<u8>) -> Result<ChatAnswer, String> {
     let ada = super::town::person(1);
-    let (notify, content) = (BoundedVec::default(), Blob::new(content).unwrap());
+    let notify = BoundedVec::default();
+    let content = Blob::new(content).unwrap();
     town.act(&ada, &ChatOperation::PostContent { room: "lobby".into(), notify, content })
 }
 
@@ -58,7 +59,9 @@ fn a_reader_ignores_content_that_a_newer_program_adds() {
 #[test]
 fn only_the_author_or_a_moderator_can_delete_a_message() {
     let mut town = Town::new();
-    let (ada, ben, eve) = (super::town::person(1), super::town::person(2), super::town::person(3));
+    let ada = super::town::person(1);
+    let ben = super::town::person(2);
+    let eve = super::town::person(3);
     for word in ["zero", "one", "two"] {
         town.say(&ben, "lobby", &text(word)).unwrap();
     }
@@ -82,7 +85,8 @@ fn only_the_author_or_a_moderator_can_delete_a_message() {
 #[test]
 fn older_programs_read_every_entry_as_a_text() {
     let mut town = Town::new();
-    let (ada, ben) = (super::town::person(1), super::town::person(2));
+    let ada = super::town::person(1);
+    let ben = super::town::person(2);
     town.invite(&ada, "attic", &ben).unwrap();
     town.say(&ada, "attic", &text("hello")).unwrap();
     town.say(&ben, "attic", &Content::Reaction { index: 1, symbol: "👍".into(), is_on: true }).unwrap();
@@ -107,7 +111,8 @@ fn older_programs_read_every_entry_as_a_text() {
 #[test]
 fn rooms_are_sorted_by_latest_message_and_have_unread_counts() {
     let mut town = Town::new();
-    let (ada, ben) = (super::town::person(1), super::town::person(2));
+    let ada = super::town::person(1);
+    let ben = super::town::person(2);
     town.invite(&ada, "attic", &ben).unwrap();
     town.say(&ada, "attic", &text("first")).unwrap();
     town.say(&ben, "lobby", &text("mine")).unwrap();

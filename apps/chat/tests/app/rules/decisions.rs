@@ -48,7 +48,8 @@ fn release(who: &KeyPair, with_guests: bool) -> Decision {
 // G67
 #[test]
 fn a_liar_cannot_repeat_forge_replay_or_hoard_approvals() {
-    let (mut town, eve) = (Town::new(), person(3));
+    let mut town = Town::new();
+    let eve = person(3);
     let decision = release(&eve, false);
     upload(&mut town, &eve, MIB).unwrap();
     assert_eq!(approve(&mut town, decision, &[0, 0, 0]), Ok(waiting(1)));
@@ -77,7 +78,8 @@ fn a_liar_cannot_repeat_forge_replay_or_hoard_approvals() {
 // G67
 #[test]
 fn the_approval_of_a_replaced_replica_does_not_count() {
-    let (mut town, decision) = (Town::new(), release(&person(3), false));
+    let mut town = Town::new();
+    let decision = release(&person(3), false);
     assert_eq!(approve(&mut town, decision, &[0, 3]), Ok(waiting(2)));
     town = town.replace_last_replica();
     assert_eq!(approve(&mut town, decision, &[1]), Ok(waiting(2)));
@@ -92,7 +94,8 @@ fn usage(town: &Town) -> Result<ChatAnswer, String> {
 // G68, G70
 #[test]
 fn the_owners_find_and_release_the_files_of_a_user_and_her_guests() {
-    let (mut town, ada) = (Town::new(), person(1));
+    let mut town = Town::new();
+    let ada = person(1);
     let [guest, first, second] = chain(&mut town);
     let index = upload(&mut town, &guest, MIB).unwrap();
     upload(&mut town, &first, 2 * MIB).unwrap();
@@ -123,7 +126,8 @@ fn the_owners_find_and_release_the_files_of_a_user_and_her_guests() {
 // G68
 #[test]
 fn a_long_release_continues_in_steps_and_spares_later_files() {
-    let (mut town, eve) = (Town::new(), person(3));
+    let mut town = Town::new();
+    let eve = person(3);
     for name in [person(1), person(2)] {
         (0..2048).for_each(|_| assert!(reserve(&mut town, &name, "lobby", 0).is_ok()));
     }
@@ -138,15 +142,19 @@ fn a_long_release_continues_in_steps_and_spares_later_files() {
 // G69
 #[test]
 fn a_quorum_gives_the_lobby_a_new_owner_at_once() {
-    let (mut town, ada, ben) = (Town::new(), person(1), person(2));
+    let mut town = Town::new();
+    let ada = person(1);
+    let ben = person(2);
     // Ada gives her replica to Eve, because a replica's owner can always invite to the lobby.
     let handover = town.renew_owner_link(0, 1).unwrap();
     town.come_by(&handover, &person(3), "").unwrap();
     let link = |number| {
-        let (key, opens) = (person(number).public_key(), Opens::room("lobby".into(), 1));
+        let key = person(number).public_key();
+        let opens = Opens::room("lobby".into(), 1);
         ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() }
     };
-    let (room, until) = ("lobby".into(), WallTime(u64::MAX));
+    let room = "lobby".into();
+    let until = WallTime(u64::MAX);
     let ban = ChatOperation::Restrict { room, person: ben.public_key(), what: Restriction::Ban, until };
     town.act(&ada, &ban).unwrap();
     town.act(&ada, &link(50)).unwrap();
@@ -167,7 +175,8 @@ fn a_quorum_gives_the_lobby_a_new_owner_at_once() {
 // G3
 #[test]
 fn rules_version_6_rejects_decisions_like_unknown_bytes() {
-    let (mut town, decision) = (Town::with_rules(6), release(&person(3), false));
+    let mut town = Town::with_rules(6);
+    let decision = release(&person(3), false);
     let operation = ChatOperation::Approve { decision, approval: signed(&town, 0, decision) }.encode();
     let [new, unknown] =
         [&operation[..], &[255]].map(|bytes| town.sandbox.apply(person(1).public_key(), bytes));

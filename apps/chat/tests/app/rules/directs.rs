@@ -15,7 +15,9 @@ fn open(town: &mut Town, who: &KeyPair, with: &KeyPair) -> Result<String, String
 #[test]
 fn two_users_share_one_direct_room_that_nobody_else_can_find() {
     let mut town = Town::new();
-    let (ada, ben, eve) = (person(1), person(2), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let eve = person(3);
     let room = open(&mut town, &ada, &ben).unwrap();
     assert_eq!(open(&mut town, &ben, &ada), Ok(room.clone()));
     assert_eq!(direct_name(&ben.public_key(), &ada.public_key()), room);

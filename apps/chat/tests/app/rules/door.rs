@@ -17,7 +17,8 @@ fn register(name: &str) -> ChatOperation {
 }
 
 fn link_to(room: &str, link: &KeyPair) -> ChatOperation {
-    let (key, opens) = (link.public_key(), Opens::room(room.into(), 2));
+    let key = link.public_key();
+    let opens = Opens::room(room.into(), 2);
     ChatOperation::CreateTicket { key, opens, until: WallTime(DAY_US), label: String::new() }
 }
 
@@ -33,13 +34,16 @@ fn owners(town: &Town) -> Vec<Option<String>> {
 // G31, G32
 #[test]
 fn a_new_chat_admits_only_the_owners_of_its_replicas() {
-    let (mut town, ada, eve) = (begun(false), person(1), person(3));
+    let mut town = begun(false);
+    let ada = person(1);
+    let eve = person(3);
     assert_eq!(refused(town.act(&eve, &register("eve"))), "invitation-needed");
     assert_eq!(refused(town.ask_as_stranger(&lines("lobby"))), "invitation-needed");
     assert!(begun(true).act(&eve, &register("eve")).is_ok(), "a demonstration is for everybody");
 
     // Neither a stranger's signature, nor one for another key, nor somebody else's hand opens one.
-    let (link, key) = (person(50), person(50).public_key());
+    let link = person(50);
+    let key = person(50).public_key();
     let good = town.approval(2, WallTime(0), owner_link_statement(&key));
     let forged = GivenApproval {
         signature: town.approval(1, WallTime(0), owner_link_statement(&key)).signature,
@@ -60,7 +64,8 @@ fn a_new_chat_admits_only_the_owners_of_its_replicas() {
     assert_eq!(refused(town.come_by(&own, &eve, "eve")), "revoked");
 
     // The lobby's owner cannot lock another machine's owner out.
-    let (next, ben) = (town.create_owner_link(0), person(2));
+    let next = town.create_owner_link(0);
+    let ben = person(2);
     assert_eq!(refused(town.act(&ada, &ChatOperation::Revoke { key: next.public_key() })), "revoked");
     town.wait(1000 * DAY_US);
     town.come_by(&next, &ben, "ben").unwrap();
@@ -70,9 +75,11 @@ fn a_new_chat_admits_only_the_owners_of_its_replicas() {
 // G31, G32
 #[test]
 fn an_upgrade_sets_who_may_register_and_keeps_all_existing_users() {
-    let (mut town, kim) = (Town::with_rules(4), person(4));
+    let mut town = Town::with_rules(4);
+    let kim = person(4);
     town.say(&person(2), "lobby", &text("from before")).unwrap();
-    let (version, registration) = (5, Registration::Open);
+    let version = 5;
+    let registration = Registration::Open;
     let open = (0..4).map(|id| town.approval(id, WallTime(0), rules_statement(version, registration)));
     let closed = (0..4).map(|id| approval_of(version, id, WallTime(0)));
     for approvals in [open.collect(), closed.collect()].map(BoundedVec::truncated) {
@@ -91,7 +98,10 @@ fn an_upgrade_sets_who_may_register_and_keeps_all_existing_users() {
 // G21, G33
 #[test]
 fn a_lobby_invitation_admits_its_holder_and_reveals_nothing_else() {
-    let (mut town, ada, link, kim) = (Town::new(), person(1), person(50), person(4));
+    let mut town = Town::new();
+    let ada = person(1);
+    let link = person(50);
+    let kim = person(4);
     town.create(&ada, "garden", Access::Public).unwrap();
     assert_eq!(refused(town.act(&person(2), &link_to("garden", &link))), "not-allowed");
     town.act(&ada, &link_to("lobby", &link)).unwrap();
@@ -144,7 +154,8 @@ fn a_replica_reads_public_rooms_by_signing_the_query() {
 
 /// What Ada does about a room and about Ben, agreed and refused.
 fn doings(room: &str, access: Access) -> Vec<ChatOperation> {
-    let (name, ben) = (room, person(2).public_key());
+    let name = room;
+    let ben = person(2).public_key();
     let room = || name.to_string();
     vec![
         ChatOperation::Join { room: room() },
@@ -177,15 +188,19 @@ fn doings(room: &str, access: Access) -> Vec<ChatOperation> {
 #[test]
 fn results_reveal_no_room_or_user_and_can_be_restored_from_the_operation() {
     // With what would end a name that is looked for from the front.
-    let (room, ada, ben) = ("the key \" quagga", person(1).public_key(), person(2).public_key());
+    let room = "the key \" quagga";
+    let ada = person(1).public_key();
+    let ben = person(2).public_key();
     let names = |answer: &Answer| {
-        let (bytes, hex) = (encode(answer), ben.to_hex());
+        let bytes = encode(answer);
+        let hex = ben.to_hex();
         let direct = outvote_chat::direct_name(&ada, &ben);
         let words = [b"quagga", &ben.0[..], hex.as_bytes(), direct.as_bytes()];
         words.iter().any(|word| bytes.windows(word.len()).any(|part| part == *word))
     };
     for (demo, access) in [(false, Access::Public), (false, Access::InviteOnly), (true, Access::InviteOnly)] {
-        let (mut new, mut old) = (begun(demo), Town::with_rules(4));
+        let mut new = begun(demo);
+        let mut old = Town::with_rules(4);
         new.register(&person(1), "ada").unwrap();
         new.register(&person(2), "ben").unwrap();
         new.sandbox.context = old.sandbox.context;

@@ -23,7 +23,8 @@ fn lobby(town: &Town) -> Vec<String> {
 // G18
 #[test]
 fn deleting_a_message_also_deletes_its_edits() {
-    let (moderator, ben) = (person(1), person(2));
+    let moderator = person(1);
+    let ben = person(2);
     for deleter in [&ben, &moderator] {
         let mut town = Town::new();
         for content in [text("1111"), text("stay"), edit(0, "2468"), edit(1, "stays"), edit(0, "1357")] {
@@ -40,7 +41,8 @@ fn deleting_a_message_also_deletes_its_edits() {
 // G16, G18
 #[test]
 fn only_the_author_can_edit_a_message_and_only_until_it_is_deleted() {
-    let (mut town, ben) = (Town::new(), person(2));
+    let mut town = Town::new();
+    let ben = person(2);
     for content in [text("gone"), text("here"), edit(1, "still here")] {
         town.say(&ben, "lobby", &content).unwrap();
     }
@@ -56,7 +58,8 @@ fn only_the_author_can_edit_a_message_and_only_until_it_is_deleted() {
 // G16
 #[test]
 fn a_message_can_be_deleted_however_many_edits_it_has() {
-    let (mut town, ben) = (Town::new(), person(2));
+    let mut town = Town::new();
+    let ben = person(2);
     town.say(&ben, "lobby", &text("spam")).unwrap();
     for _ in 0..MAX_EDITS {
         town.say(&ben, "lobby", &edit(0, "more spam")).unwrap();
@@ -69,7 +72,9 @@ fn a_message_can_be_deleted_however_many_edits_it_has() {
 // G16
 #[test]
 fn an_edit_counts_as_unread_for_the_users_that_it_mentions() {
-    let (mut town, ben, eve) = (Town::new(), person(2), person(3));
+    let mut town = Town::new();
+    let ben = person(2);
+    let eve = person(3);
     town.join(&eve, "lobby").unwrap();
     town.say(&ben, "lobby", &text("who drives?")).unwrap();
     let mut list = RoomList::new(eve.public_key(), []);
@@ -85,7 +90,9 @@ fn an_edit_counts_as_unread_for_the_users_that_it_mentions() {
 // G18
 #[test]
 fn edits_stored_under_older_rules_are_also_deleted() {
-    let (mut town, ada, ben) = (Town::before(), person(1), person(2));
+    let mut town = Town::before();
+    let ada = person(1);
+    let ben = person(2);
     for (keys, name) in [(&ada, "ada"), (&ben, "ben"), (&person(3), "eve")] {
         town.register(keys, name).unwrap();
     }
@@ -111,7 +118,8 @@ fn edits_stored_under_older_rules_are_also_deleted() {
 /// The upgrade reads entries in pages, and one range holds 16 MiB at most.
 #[test]
 fn the_upgrade_finds_an_edit_behind_many_long_messages() {
-    let (mut town, ben) = (Town::with_rules(3), person(2));
+    let mut town = Town::with_rules(3);
+    let ben = person(2);
     let long = text(&"x".repeat(outvote_chat::MAX_CONTENT_BYTES - 8));
     for _ in 0..1100 {
         town.say(&ben, "lobby", &long).unwrap();

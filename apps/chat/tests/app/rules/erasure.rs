@@ -20,7 +20,9 @@ fn stored_secrets(town: &Town) -> Vec<&'static str> {
 fn no_row_keeps_the_text_edits_files_or_file_names_of_a_deleted_message() {
     let [first, second, third, name, caption, bytes, _] = SECRETS;
     for (version, remains) in [(NEWEST_RULES, &[][..]), (8, &[bytes])] {
-        let (mut town, ada, ben) = (Town::with_rules(version), person(1), person(2));
+        let mut town = Town::with_rules(version);
+        let ada = person(1);
+        let ben = person(2);
         put(&mut town, &ben, "lobby", bytes.as_bytes(), 0).unwrap();
         let file = Digest::of(bytes.as_bytes());
         let attachment = Attachment {

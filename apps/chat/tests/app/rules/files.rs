@@ -29,7 +29,8 @@ pub(crate) fn put(
 }
 
 fn read(town: &Town, who: &KeyPair, room: &str, author: &KeyPair, file: Digest) -> Result<Vec<u8>, String> {
-    let (mut whole, mut from) = (Vec::new(), 0);
+    let mut whole = Vec::new();
+    let mut from = 0;
     loop {
         let query = ChatQuestion::File { room: room.into(), author: author.public_key(), file, from };
         let ChatAnswer::File { data, next, .. } = town.ask_as(who, &query)? else { panic!("a file") };
@@ -45,10 +46,13 @@ fn read(town: &Town, who: &KeyPair, room: &str, author: &KeyPair, file: Digest) 
 #[test]
 fn a_file_is_available_once_all_its_pieces_are_stored() {
     let mut town = Town::new();
-    let (ada, ben, eve) = (person(1), person(2), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let eve = person(3);
     town.invite(&ada, "attic", &ben).unwrap();
     let whole: Vec<u8> = (0..MAX_FILE_BYTES).map(|at| at.to_le_bytes()[1]).collect();
-    let (file, pieces) = (Digest::of(&whole), u16::try_from(whole.len().div_ceil(PIECE_BYTES)).unwrap());
+    let file = Digest::of(&whole);
+    let pieces = u16::try_from(whole.len().div_ceil(PIECE_BYTES)).unwrap();
     for number in 0..pieces {
         assert_eq!(refused(read(&town, &ben, "attic", &ada, file)), "no-such-file");
         assert_eq!(put(&mut town, &ada, "attic", &whole, number), Ok(number + 1));
@@ -90,7 +94,8 @@ fn a_user_cannot_exceed_the_daily_storage_quota() {
     town.wait(DAY_US);
     assert_eq!(put(&mut town, &ada, "lobby", &more, 0), Ok(1));
     for size in [0, MAX_FILE_BYTES + 1] {
-        let (file, data) = (Digest::ZERO, Blob::new(vec![1]).unwrap());
+        let file = Digest::ZERO;
+        let data = Blob::new(vec![1]).unwrap();
         let operation = ChatOperation::PutPiece { room: "lobby".into(), file, size, number: 0, data };
         assert_eq!(refused(town.act(&ada, &operation)), "too-many");
     }
@@ -100,7 +105,8 @@ fn a_user_cannot_exceed_the_daily_storage_quota() {
 #[test]
 fn uploading_a_file_again_with_another_size_leaves_no_orphaned_pieces() {
     let mut chat = with_members(NEW);
-    let (ada, file) = (person(1).public_key(), Digest::ZERO);
+    let ada = person(1).public_key();
+    let file = Digest::ZERO;
     let put = |size: usize, number: u16, data: usize| ChatOperation::PutPiece {
         room: "lobby".into(),
         file,

@@ -23,7 +23,8 @@ const NAMES: [&str; 6] = [
 
 #[test]
 fn invitations_match_the_test_vectors() {
-    let (kim, clients) = (person(1), Members::of(&committee()).clients);
+    let kim = person(1);
+    let clients = Members::of(&committee()).clients;
     let seed: [u8; 32] = std::array::from_fn(|at| u8::try_from(at * 7).unwrap());
     let ticket = KeyPair::from_seed(seed);
     let key = ticket.public_key();

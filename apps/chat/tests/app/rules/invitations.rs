@@ -40,7 +40,8 @@ impl Town {
             encryption_key: [0; 32],
             previous: Digest::ZERO,
         };
-        let (session, author) = (who.public_key(), link(number).public_key());
+        let session = who.public_key();
+        let author = link(number).public_key();
         code(&self.sandbox.apply_in(session, author, &operation.encode()))
     }
 
@@ -68,7 +69,9 @@ impl Town {
     }
 
     fn promote(&mut self, whom: &KeyPair) {
-        let (room, person, ada) = ("attic".into(), whom.public_key(), person(1));
+        let room = "attic".into();
+        let ada = person(1);
+        let person = whom.public_key();
         self.act(&ada, &ChatOperation::SetRole { room, person, role: Role::Moderator }).unwrap();
     }
 }
@@ -90,7 +93,10 @@ fn new_and_existing_users_join_through_a_link_until_it_is_used_up() {
 }
 
 fn come_in_until_used_up(mut town: Town, came: fn(&KeyPair, &str) -> Result<ChatAnswer, String>) {
-    let (ada, ben, kim, eve) = (person(1), person(2), person(4), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let kim = person(4);
+    let eve = person(3);
     town.create_link(&ada, 0, 2).unwrap();
     assert_eq!(town.redeem(&ben, 0, ""), came(&ben, "ben"));
     // The name is kept as all names are, and who has one keeps it.
@@ -114,7 +120,9 @@ fn come_in_until_used_up(mut town: Town, came: fn(&KeyPair, &str) -> Result<Chat
 #[test]
 fn a_link_expires_and_authorised_users_can_revoke_it() {
     let mut town = Town::new();
-    let (ada, ben, eve) = (person(1), person(2), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let eve = person(3);
     town.create_link(&ada, 0, 5).unwrap();
     town.wait(DAY_US);
     // The chat's time advances only with operations.
@@ -145,7 +153,8 @@ fn a_link_expires_and_authorised_users_can_revoke_it() {
 #[test]
 fn a_valid_link_reveals_its_creator_and_room_to_its_holder() {
     let mut town = Town::new();
-    let (ada, eve) = (person(1), person(3));
+    let ada = person(1);
+    let eve = person(3);
     let (link, another) = (link(0), link(1));
     town.create_link(&ada, 0, 5).unwrap();
     let told = |town: &Town, by| {
@@ -165,7 +174,9 @@ fn a_valid_link_reveals_its_creator_and_room_to_its_holder() {
 #[test]
 fn only_users_who_may_invite_can_create_and_list_links() {
     let mut town = Town::new();
-    let (ada, ben, eve) = (person(1), person(2), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let eve = person(3);
     assert_eq!(refused(town.create_link(&ben, 0, 1)), "not-allowed");
     assert_eq!(refused(town.create_link(&person(8), 0, 1)), "not-registered");
     town.create_link(&ada, 0, 5).unwrap();
@@ -179,7 +190,8 @@ fn only_users_who_may_invite_can_create_and_list_links() {
     town.create_link(&ben, 1, 1).unwrap();
     assert_eq!(town.tickets(&ben).unwrap().len(), 2);
     // One who looks after the room no more still sees what they made, and it lets nobody in.
-    let (room, person) = ("attic".into(), ben.public_key());
+    let room = "attic".into();
+    let person = ben.public_key();
     town.act(&ada, &ChatOperation::SetRole { room, person, role: Role::Member }).unwrap();
     assert_eq!(town.tickets(&ben).unwrap().len(), 1);
     assert_eq!((town.state(0), town.state(1)), (InvitationState::Open, InvitationState::Withdrawn));
@@ -189,7 +201,9 @@ fn only_users_who_may_invite_can_create_and_list_links() {
 #[test]
 fn rejoining_does_not_consume_another_use_of_a_link() {
     let mut town = Town::new();
-    let (ada, ben, eve) = (person(1), person(2), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let eve = person(3);
     town.create_link(&ada, 0, 2).unwrap();
     for _ in 0..3 {
         town.redeem(&ben, 0, "").unwrap();
@@ -238,7 +252,8 @@ fn invalid_link_parameters_are_rejected() {
 #[test]
 fn a_room_has_a_link_limit_and_ended_links_free_their_slots() {
     let mut town = Town::new();
-    let (ada, ben) = (person(1), person(2));
+    let ada = person(1);
+    let ben = person(2);
     let most = u8::try_from(MAX_INVITATIONS).unwrap();
     for number in 0..most {
         town.create_link(&ada, number, 1).unwrap();
@@ -262,7 +277,9 @@ fn leaving_ends_a_users_links_and_a_removed_user_cannot_rejoin_through_a_link() 
         what: Restriction::Ban,
         until,
     };
-    let (ada, ben, eve) = (person(1), person(2), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let eve = person(3);
     let gathered = || {
         let mut town = Town::new();
         town.invite(&ada, "attic", &ben).unwrap();

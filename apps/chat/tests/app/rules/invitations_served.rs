@@ -13,7 +13,9 @@ fn domain(cluster: &Cluster) -> Domain {
 
 /// The first operation that a new user submits, to join under this name.
 fn coming(name: &str) -> Operation {
-    let (name, encryption_key, previous) = (name.into(), [0; 32], Digest::ZERO);
+    let name = name.into();
+    let encryption_key = [0; 32];
+    let previous = Digest::ZERO;
     let payload = ChatOperation::RedeemTicket { name, encryption_key, previous }.encode();
     Operation { author: None, query: false, payload: Blob::new(payload).unwrap() }
 }
@@ -33,11 +35,15 @@ async fn hand_in(cluster: &Cluster, who: &Person, mut operation: Operation, auth
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_user_joins_through_a_link_and_an_eavesdropper_cannot_reuse_it() {
     let cluster = Cluster::start().await;
-    let (mut ada, kim, eve) = (Person::new(), Person::new(), Person::new());
+    let mut ada = Person::new();
+    let kim = Person::new();
+    let eve = Person::new();
     ada.does(&cluster, 0, register("ada")).await;
     ada.does(&cluster, 0, create("attic", Access::InviteOnly)).await;
-    let (ticket, until) = (KeyPair::generate().unwrap(), WallTime(u64::MAX));
-    let (key, opens) = (ticket.public_key(), Opens::room("attic".into(), 1));
+    let ticket = KeyPair::generate().unwrap();
+    let until = WallTime(u64::MAX);
+    let key = ticket.public_key();
+    let opens = Opens::room("attic".into(), 1);
     let made = ChatOperation::CreateTicket { key, opens, until, label: String::new() };
     let made = ada.does(&cluster, 0, made).await;
     assert_eq!(made["answer"], json!({"kind": "ticket-created", "room": "attic", "key": key.to_hex()}));

@@ -38,7 +38,8 @@ fn the_unicode_normalisation_table_never_changes() {
 #[test]
 fn user_and_room_names_are_equal_in_all_normal_forms() {
     let mut town = Town::new();
-    let (one, other) = (person(11), person(12));
+    let one = person(11);
+    let other = person(12);
     assert_eq!(town.register(&one, DECOMPOSED), Ok(ChatAnswer::Registered { name: COMPOSED.into() }));
     assert_eq!(refused(town.register(&other, COMPOSED)), "name-taken");
     assert_eq!(refused(town.register(&other, DECOMPOSED)), "name-taken");
@@ -56,7 +57,9 @@ fn user_and_room_names_are_equal_in_all_normal_forms() {
 #[test]
 fn previously_registered_names_stay_valid_and_cannot_be_registered_again() {
     let mut town = Town::before();
-    let (one, other, third) = (person(1), person(2), person(3));
+    let one = person(1);
+    let other = person(2);
+    let third = person(3);
     // The first rules take both for two names.
     town.register(&one, DECOMPOSED).unwrap();
     town.register(&other, COMPOSED).unwrap();

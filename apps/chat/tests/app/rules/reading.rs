@@ -14,7 +14,8 @@ fn attic() -> String {
 
 /// Every query about a room, each claiming to come from a member.
 fn queries(name: &str, reader: PublicKey) -> Vec<ChatQuestion> {
-    let (reader, room) = (Some(reader), || name.to_string());
+    let reader = Some(reader);
+    let room = || name.to_string();
     vec![
         ChatQuestion::Room { room: room() },
         ChatQuestion::Members { room: room(), reader, after: None, limit: 0 },
@@ -29,7 +30,8 @@ fn queries(name: &str, reader: PublicKey) -> Vec<ChatQuestion> {
 
 fn town() -> Town {
     let mut town = Town::new();
-    let (ada, ben) = (person(1), person(2));
+    let ada = person(1);
+    let ben = person(2);
     town.invite(&ada, "attic", &ben).unwrap();
     town.say(&ada, "attic", &text("a secret")).unwrap();
     town
@@ -40,7 +42,9 @@ fn town() -> Town {
 #[test]
 fn claiming_a_members_key_without_its_signature_reads_nothing() {
     let mut town = town();
-    let (ada, ben, eve) = (person(1), person(2), person(3));
+    let ada = person(1);
+    let ben = person(2);
+    let eve = person(3);
     let clients = Members::of(&committee()).clients;
     let told = |query: &ChatQuestion| {
         let signed = query.signed(&eve, &clients, town.sandbox.context.time);
@@ -71,7 +75,8 @@ fn claiming_a_members_key_without_its_signature_reads_nothing() {
 #[test]
 fn a_signature_is_valid_for_one_query_user_and_cluster() {
     let town = town();
-    let (ada, eve) = (person(1), person(3));
+    let ada = person(1);
+    let eve = person(3);
     let clients = Members::of(&committee()).clients;
     let elsewhere = Members::of(&Committee { genesis_salt: [9; 32], ..committee() }).clients;
     let now = town.sandbox.context.time;

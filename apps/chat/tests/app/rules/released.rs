@@ -90,7 +90,9 @@ impl Run {
     }
 
     pub(super) fn operation(&mut self) -> ChatOperation {
-        let (room, person, file) = (self.room(), self.person(), Digest([self.draws.number(2); 32]));
+        let room = self.room();
+        let person = self.person();
+        let file = Digest([self.draws.number(2); 32]);
         match self.draws.below(24) {
             0 => ChatOperation::Register { name: self.name() },
             1 => {
@@ -142,7 +144,8 @@ impl Run {
     }
 
     pub(super) fn query(&mut self) -> ChatQuestion {
-        let (room, reader) = (self.room(), Some(self.person()));
+        let room = self.room();
+        let reader = Some(self.person());
         let query = match self.draws.below(10) {
             0 => ChatQuestion::Rooms { as_key: reader, after: None, limit: 0 },
             1 => ChatQuestion::Members { room, reader, after: None, limit: 0 },
@@ -175,9 +178,11 @@ impl Run {
                 self.town.sandbox.context.time.0 +=
                     self.draws.one_of(&[61_000_000, DAY_US, 8 * DAY_US, 32 * DAY_US]);
             }
-            let (session, operation) = (self.person(), self.operation());
+            let session = self.person();
+            let operation = self.operation();
             let is_by_link = matches!(operation, ChatOperation::RedeemTicket { .. });
-            let (author, bytes) = (if is_by_link { self.link() } else { session }, operation.encode());
+            let author = if is_by_link { self.link() } else { session };
+            let bytes = operation.encode();
             let answer = self.town.sandbox.apply_in(session, author, &bytes);
             done.extend(matches!(answer, Answer::Done(_)).then_some(bytes[0]));
             said.extend(encode(&answer));

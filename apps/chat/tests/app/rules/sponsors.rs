@@ -14,7 +14,8 @@ pub(super) fn invite(town: &mut Town, inviter: &KeyPair, numbers: Range<u8>) -> 
     let room = format!("room{}", numbers.start);
     town.create(inviter, &room, Access::InviteOnly).unwrap();
     let link = KeyPair::from_seed(Digest::of(room.as_bytes()).0);
-    let (key, opens) = (link.public_key(), Opens::room(room, 100));
+    let key = link.public_key();
+    let opens = Opens::room(room, 100);
     let until = WallTime(u64::MAX);
     town.act(inviter, &ChatOperation::CreateTicket { key, opens, until, label: String::new() }).unwrap();
     for number in numbers.clone() {
@@ -87,7 +88,8 @@ fn reserve_all(town: &mut Town, names: &[KeyPair]) -> usize {
 // G66
 #[test]
 fn unposted_reservations_are_capped_per_account_link_and_host() {
-    let (mut town, ada) = (Town::new(), person(1));
+    let mut town = Town::new();
+    let ada = person(1);
     publish(&mut town, &[4096 * MIB; 4]);
     let names = chain(&mut town);
     let first = reserve(&mut town, &names[0], "lobby", 128 * MIB).unwrap();
@@ -112,7 +114,8 @@ fn invited_names_share_one_daily_quota_apart_from_their_inviter() {
     let mut town = Town::new();
     let [guest, first, second] = chain(&mut town);
     let start_file = |town: &mut Town, who: &KeyPair, number: u8| {
-        let (file, data) = (Digest([number; 32]), Blob::default());
+        let file = Digest([number; 32]);
+        let data = Blob::default();
         town.act(who, &ChatOperation::PutPiece { room: "lobby".into(), file, size: 1 << 20, number: 1, data })
     };
     (0..32).for_each(|number| drop(start_file(&mut town, &first, number).unwrap()));

@@ -47,7 +47,8 @@ pub(super) fn a_capacity_cannot_be_forged_or_replayed() {
     publish(&mut town, &[2 * GIB]);
     town.act(&person(99), &old).unwrap();
     let signed_at = |time| town.approval(0, time, capacity_statement(GIB));
-    let (now, in_two_days) = (town.sandbox.context.time, WallTime(town.sandbox.context.time.0 + 2 * DAY_US));
+    let now = town.sandbox.context.time;
+    let in_two_days = WallTime(town.sandbox.context.time.0 + 2 * DAY_US);
     for (bytes, approval) in [
         (0, signed_at(now)),
         (GIB, GivenApproval { replica: ReplicaId(1), ..signed_at(now) }),
@@ -62,7 +63,8 @@ pub(super) fn a_capacity_cannot_be_forged_or_replayed() {
 // G59
 #[test]
 pub(super) fn a_user_holds_a_quarter_and_all_users_hold_the_quota() {
-    let (mut town, people) = (Town::new(), [1, 2, 3, 4, 5].map(person));
+    let mut town = Town::new();
+    let people = [1, 2, 3, 4, 5].map(person);
     town.register(&people[3], "dee").unwrap();
     town.register(&people[4], "fay").unwrap();
     publish(&mut town, &[4 * MIB; 4]);
@@ -86,7 +88,8 @@ pub(super) fn a_user_holds_a_quarter_and_all_users_hold_the_quota() {
 // G59
 #[test]
 fn a_user_reserves_one_gibibyte_a_day_even_if_they_delete_it() {
-    let (mut town, ada) = (Town::new(), person(1));
+    let mut town = Town::new();
+    let ada = person(1);
     for _ in 0..8 {
         let id = reserve(&mut town, &ada, "lobby", 128 * MIB).unwrap();
         let index = post(&mut town, &ada, "lobby", id).unwrap();

@@ -49,7 +49,8 @@ fn subscribe(town: &mut Town, who: &KeyPair, default_level: PushLevel, rooms: &[
 // G56
 #[test]
 fn a_subscription_is_bounded_replaced_and_removed() {
-    let (mut town, ada) = (Town::new(), person(1));
+    let mut town = Town::new();
+    let ada = person(1);
     assert_eq!(refused(town.act(&person(9), &set_push(example()))), "not-registered");
     let mut largest = PushSubscription::new("e".repeat(2048), [1; 32], [4; 65], vec![7; 1024]);
     largest.rooms = vec![("r".repeat(65), PushLevel::Never); 500];
@@ -75,7 +76,8 @@ fn a_subscription_is_bounded_replaced_and_removed() {
 // G57
 #[test]
 pub(super) fn only_unread_messages_of_other_members_notify() {
-    let (mut town, [ada, ben, eve]) = (Town::new(), [1, 2, 3].map(person));
+    let mut town = Town::new();
+    let [ada, ben, eve] = [1, 2, 3].map(person);
     town.invite(&ada, "attic", &ben).unwrap();
     for user in [&ada, &ben, &eve] {
         subscribe(&mut town, user, PushLevel::Always, &[]);
@@ -99,7 +101,8 @@ pub(super) fn only_unread_messages_of_other_members_notify() {
 #[test]
 pub(super) fn a_room_level_overrides_the_default_level() {
     use PushLevel::{Always, Automatic, Mentions, Never};
-    let (mut town, ben) = (Town::new(), person(2));
+    let mut town = Town::new();
+    let ben = person(2);
     town.join(&ben, "lobby").unwrap();
     let outcomes =
         |town: &mut Town| [false, true].map(|mentions| notifies_ben(town, "lobby", &text("hi"), mentions));

@@ -31,8 +31,11 @@ fn titled(town: &Town, who: &KeyPair) -> Vec<String> {
 // G11
 #[test]
 fn room_moderators_can_change_the_title_and_a_note_records_it() {
-    let (mut town, ada, ben) = (Town::new(), person(1), person(2));
-    let (room, person) = (|| "attic".to_string(), ben.public_key());
+    let mut town = Town::new();
+    let ada = person(1);
+    let ben = person(2);
+    let room = || "attic".to_string();
+    let person = ben.public_key();
     town.invite(&ada, "attic", &ben).unwrap();
     assert_eq!(refused(town.act(&ben, &rename("attic", climbing()))), "not-allowed");
     town.act(&ada, &ChatOperation::SetRole { room: room(), person, role: Role::Moderator }).unwrap();
@@ -61,10 +64,13 @@ fn room_moderators_can_change_the_title_and_a_note_records_it() {
 #[test]
 fn a_title_is_shown_to_readers_and_to_the_holder_of_a_valid_link() {
     // Strangers are told nothing at all by the newest rules.
-    let (mut town, ada, link) = (Town::with_rules(4), person(1), person(50));
+    let mut town = Town::with_rules(4);
+    let ada = person(1);
+    let link = person(50);
     town.act(&ada, &rename("attic", climbing())).unwrap();
     town.act(&ada, &rename("lobby", Title { title: "Hall".into(), ..Title::default() })).unwrap();
-    let (key, opens) = (link.public_key(), Opens::room("attic".into(), 1));
+    let key = link.public_key();
+    let opens = Opens::room("attic".into(), 1);
     town.act(
         &ada,
         &ChatOperation::CreateTicket { key, opens, until: WallTime(DAY_US), label: String::new() },
@@ -78,7 +84,8 @@ fn a_title_is_shown_to_readers_and_to_the_holder_of_a_valid_link() {
 
 #[test]
 fn invalid_titles_are_rejected() {
-    let (mut town, ada) = (Town::new(), person(1));
+    let mut town = Town::new();
+    let ada = person(1);
     let bad = [
         (Title { title: " ".into(), ..climbing() }, "bad-name"),
         (Title { title: "x".repeat(65), ..climbing() }, "bad-name"),

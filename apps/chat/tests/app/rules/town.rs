@@ -168,7 +168,8 @@ impl Town {
             panic!("there is a lobby")
         };
         let link = KeyPair::from_seed(Digest::of(&self.sandbox.context.sequence.0.to_le_bytes()).0);
-        let (key, opens) = (link.public_key(), Opens::room("lobby".into(), 1));
+        let key = link.public_key();
+        let opens = Opens::room("lobby".into(), 1);
         let operation =
             ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() };
         code(&self.sandbox.apply(room.owner, &operation.encode())).unwrap();

@@ -102,7 +102,8 @@ fn operation() -> impl Strategy<Value = Vec<u8>> {
         (name(), 0..4u64).prop_map(|(room, index)| ChatOperation::HideMessage { room, index }),
         name().prop_map(|room| ChatOperation::ClaimRoom { room }),
         (name(), key()).prop_map(|(room, key)| {
-            let (opens, until) = (Opens::room(room, 2), WallTime(u64::MAX));
+            let opens = Opens::room(room, 2);
+            let until = WallTime(u64::MAX);
             ChatOperation::CreateTicket { key, opens, until, label: String::new() }
         }),
         name().prop_map(|name| ChatOperation::RedeemTicket {
@@ -158,7 +159,8 @@ proptest! {
     ) {
         // The programs that may run beside this one, and the rules that hold then.
         for (newest, rules) in [(1, 1), (2, 1), (2, 2), (3, 2), (3, 3), (5, 5), (6, 6)] {
-            let (mut old, mut new) = (with_members(Program { newest }), with_members(NEW));
+            let mut old = with_members(Program { newest });
+            let mut new = with_members(NEW);
             for version in 2..=rules {
                 let all = (0..4).map(|id| approval_of(version, id, WallTime(1))).collect();
                 let begin = use_rules_of(version, all).encode();
@@ -344,7 +346,8 @@ fn a_large_number_of_names_cannot_block_a_rules_upgrade() {
 #[test]
 fn existing_data_survives_an_upgrade_and_can_be_found() {
     let mut town = Town::before();
-    let (ada, ben) = (person(1), person(2));
+    let ada = person(1);
+    let ben = person(2);
     town.wait(1);
     town.register(&ben, "ben").unwrap();
     town.register(&ada, "ada").unwrap();

@@ -23,7 +23,8 @@ fn only_its_author_withdraws_a_text_at_any_later_time_and_its_hash_is_erased() {
     // Replicas treat the bytes of an encrypted message like any others.
     for content in [text("I owe you 500").encode(), vec![4; 200]] {
         let mut town = Town::new();
-        let (owner, ben) = (person(1), person(2));
+        let owner = person(1);
+        let ben = person(2);
         let (operation, withdrawal) = posting(content);
         assert_eq!(refused(town.hide(&ben, "lobby", withdrawal)), "no-such-message");
         town.say(&ben, "lobby", &text("before")).unwrap();

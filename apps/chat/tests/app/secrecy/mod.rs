@@ -43,7 +43,8 @@ impl Step {
 }
 
 fn step() -> impl Strategy<Value = Step> {
-    let (who, room) = (|| 0..PEOPLE, || 0..ROOMS.len());
+    let who = || 0..PEOPLE;
+    let room = || 0..ROOMS.len();
     prop_oneof![
         3 => (who(), room(), who()).prop_map(|(by, room, whom)| Step::Invite(by, room, whom)),
         2 => (who(), room(), who()).prop_map(|(by, room, whom)| Step::Remove(by, room, whom)),
@@ -162,7 +163,8 @@ proptest! {
         steps in prop::collection::vec(step(), 0..60),
         queries in prop::collection::vec(query(), 1..40),
     ) {
-        let (mut town, mut register) = (Town::empty(), Register::new());
+        let mut town = Town::empty();
+        let mut register = Register::new();
         for number in 0..PEOPLE {
             town.register(key(number), &format!("person {number}")).unwrap();
         }

@@ -20,7 +20,8 @@
     onopen?: (viewer: 'picture' | 'video') => void;
   };
   let { room, author, file, isStop = true, isTile = false, onopen }: Props = $props();
-  const [MAX_WIDTH, MAX_HEIGHT] = [248, 240];
+  const MAX_WIDTH = 248;
+  const MAX_HEIGHT = 240;
   /**
    * The minimum width. A tall screenshot is cropped to its top instead of shrinking to a thin
    * strip.

@@ -56,7 +56,8 @@
   }
 
   async function save() {
-    [saving, errorText] = ['Collecting the messages …', ''];
+    saving = 'Collecting the messages …';
+    errorText = '';
     errorText = await import('../state/export.ts')
       .then(({ exportRoom }) => exportRoom(chat, room.name, title, (text) => (saving = text)))
       .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));

@@ -62,7 +62,8 @@
   });
 
   function pick(symbol: string) {
-    const [where, what] = [room, item];
+    const where = room;
+    const what = item;
     view.dismiss();
     if (where !== undefined && what?.kind === 'message') {
       react(chat, where, what, symbol);

@@ -33,7 +33,8 @@
     const url = links === null ? `${baseUrl()}/#${encodeURIComponent(room.name)}` : links.shown?.url;
     if (url !== undefined && (await copy(url))) {
       links?.give();
-      [isCopied, isLocalLink] = [true, isLocal(url)];
+      isCopied = true;
+      isLocalLink = isLocal(url);
       setTimeout(() => (isCopied = false), COPIED_MS);
     } else {
       // Some browsers allow copying only immediately after a click. Fall back to the invitation

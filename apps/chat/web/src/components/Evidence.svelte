@@ -15,7 +15,8 @@
   let liar = $derived(chat.cluster.nameOf(proven?.accused ?? shown?.reported.accused ?? 0));
   let ids = $derived(conflictingBlocksIn(shown?.reported.proof ?? ''));
 
-  const [LINE, OTHER] = ['M.5.5h9v9h-9z', 'M5 .3 10 9.5H0z'];
+  const LINE = 'M.5.5h9v9h-9z';
+  const OTHER = 'M5 .3 10 9.5H0z';
   /** The recipients of each conflicting message, if the web app recorded them. */
   let sentVotes = $state.raw<SentVote[] | null>(null);
   let stories = $derived(
@@ -28,7 +29,8 @@
   );
 
   $effect(() => {
-    const [liar, both] = [proven?.accused, ids];
+    const liar = proven?.accused;
+    const both = ids;
     if (chat.hasStage && liar !== undefined && both !== null) {
       void import('../stage/messages.ts').then(({ conflictingVotesOf }) => (sentVotes = conflictingVotesOf(chat, liar, both)));
     }

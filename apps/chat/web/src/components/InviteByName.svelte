@@ -15,7 +15,8 @@
 
   async function invite(event: SubmitEvent) {
     event.preventDefault();
-    [errorText, done] = ['', ''];
+    errorText = '';
+    done = '';
     const found = await findInvitee(chat, person.trim());
     if (typeof found === 'string') {
       errorText = found;
@@ -24,7 +25,8 @@
     errorText = await admitMember(chat, room, [found.key], hasHistory);
     if (errorText === '') {
       const history = hasHistory ? ' They can also read the earlier messages.' : '';
-      [done, person] = [`${found.name} can read and write here now.${history}`, ''];
+      done = `${found.name} can read and write here now.${history}`;
+      person = '';
     }
   }
 </script>

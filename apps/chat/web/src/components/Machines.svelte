@@ -85,13 +85,15 @@
     if (chosen !== null) {
       const id = chosen;
       // Close the menu, so that the user can see the result.
-      [chosen, isMore] = [null, false];
+      chosen = null;
+      isMore = false;
       await ask(id, behaviour);
     }
   }
 
   function show(dialog: typeof view.dialog) {
-    [view.isAskingMachines, view.dialog] = [false, dialog];
+    view.isAskingMachines = false;
+    view.dialog = dialog;
   }
 
   function seeThemVote() {

@@ -49,7 +49,8 @@
       return { isNewDay: false, isJoined: false, hasMore: false };
     }
     const at = placeOf(items, item.index);
-    const [before, after] = [items[at - 1], items[at + 1]];
+    const before = items[at - 1];
+    const after = items[at + 1];
     const isNewDay = before === undefined ? !room.hasEarlier : dayOf(before.timeUs) !== dayOf(item.timeUs);
     return { isNewDay, isJoined: !isFirstNew && !isNewDay && belongs(before, item), hasMore: belongs(item, after) };
   });

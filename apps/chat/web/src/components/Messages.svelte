@@ -88,7 +88,8 @@
   let isNewEarlier = $derived(items.length > 0 && room.hasEarlier && (room.firstNew ?? Infinity) < room.entries.start);
   let firstNew = $derived(room.firstNew === null || isNewEarlier ? undefined : unreadFrom(items, room.firstNew)[0]?.index);
   let news = $derived.by(() => {
-    const [next, info] = [chat.rooms.reading.next(room.name), chat.rooms.info(room.name)];
+    const next = chat.rooms.reading.next(room.name);
+    const info = chat.rooms.info(room.name);
     const loaded = unreadFrom(recent, next).length + chat.rooms.unconfirmed(room.name).length;
     return next < room.entries.first && info !== undefined ? Math.max(loaded, chat.rooms.unread(info)) : loaded;
   });
@@ -236,7 +237,8 @@
       focusRow(index);
       return;
     }
-    [wanted, jump] = [index, { index, hasFailed: false }];
+    wanted = index;
+    jump = { index, hasFailed: false };
     const hasFailed = await room
       .jumpTo(index, () => wanted === index)
       .then(
@@ -417,7 +419,8 @@
 
   function activatePointed() {
     if (pointed !== undefined) {
-      [active, pointed] = [pointed, undefined];
+      active = pointed;
+      pointed = undefined;
     }
   }
 

@@ -22,7 +22,8 @@
     if (room === '' || isBusy) {
       return;
     }
-    [isBusy, errorText] = [true, ''];
+    isBusy = true;
+    errorText = '';
     if (!(await heldChange.untilConnected(chat))) {
       return;
     }

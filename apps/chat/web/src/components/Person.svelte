@@ -93,7 +93,10 @@
   });
 
   function ask(next: typeof step) {
-    [step, errorText, hours, role] = [next, '', next === 'stop' ? 1 : 24, person?.role ?? 'member'];
+    step = next;
+    errorText = '';
+    hours = next === 'stop' ? 1 : 24;
+    role = person?.role ?? 'member';
   }
 
   async function write() {

@@ -24,9 +24,11 @@
    * A swipe of `PULL` pixels closes the viewer or moves to the next picture. A movement of less
    * than `STILL` pixels counts as a tap.
    */
-  const [PULL, STILL] = [80, 10];
+  const PULL = 80;
+  const STILL = 10;
   const DOUBLE_MS = 350;
-  const [KEY_FACTOR, KEY_STEP] = [1.5, 80];
+  const KEY_FACTOR = 1.5;
+  const KEY_STEP = 80;
   const MIDDLE = { x: 0, y: 0 };
 
   type Picture = MessageItem & { file: File };
@@ -84,7 +86,10 @@
   /** Shows the preview, and replaces it with the original. Returns a function that cancels both. */
   function load({ key, file }: Picture): () => void {
     let isCurrent = true;
-    [source, hasFailed, download, original] = ['', false, null, null];
+    source = '';
+    hasFailed = false;
+    download = null;
+    original = null;
     if (loadsByItself(file)) {
       chat.attachments.picture(room.name, key, file).then(
         (url) => isCurrent && (source = url),
@@ -119,7 +124,9 @@
   function turn(by: number) {
     const next = pictures[pictures.findIndex((one) => one.index === index) + by];
     if (next !== undefined) {
-      [index, zoom, errorText] = [next.index, WHOLE, ''];
+      index = next.index;
+      zoom = WHOLE;
+      errorText = '';
     }
   }
 
@@ -127,12 +134,14 @@
     if (event.button === 0) {
       (event.currentTarget as Element).setPointerCapture(event.pointerId);
       fingers.set(event.pointerId, pointOf(event));
-      [press, pull] = [{ from: pointOf(event), isPinch: fingers.size > 1 }, MIDDLE];
+      press = { from: pointOf(event), isPinch: fingers.size > 1 };
+      pull = MIDDLE;
     }
   }
 
   function drag(event: PointerEvent) {
-    const [from, to] = [fingers.get(event.pointerId), pointOf(event)];
+    const from = fingers.get(event.pointerId);
+    const to = pointOf(event);
     const other = [...fingers].find(([id]) => id !== event.pointerId)?.[1];
     if (from === undefined) {
       return;
@@ -143,7 +152,8 @@
     } else if (zoom.scale > 1) {
       move(1, from, to);
     } else if (!press.isPinch) {
-      const [x, y] = [to.x - press.from.x, to.y - press.from.y];
+      const x = to.x - press.from.x;
+      const y = to.y - press.from.y;
       pull = Math.abs(x) > Math.abs(y) ? { x, y: 0 } : { x: 0, y: Math.max(0, y) };
     }
   }

@@ -16,7 +16,8 @@
   let missing = $derived(quoted === undefined && room.isLoaded && room.savedMs === null && !isProvisional(index) ? index : null);
 
   $effect(() => {
-    const [wanted, { parts }] = [missing, lazy];
+    const wanted = missing;
+    const { parts } = lazy;
     // A failed attempt is repeated when the connection returns.
     void chat.cluster.connectionCount;
     return wanted === null ? undefined : untrack(() => parts?.loadQuoted(chat.source, room, wanted).cancel);

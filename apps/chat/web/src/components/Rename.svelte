@@ -43,7 +43,8 @@
         ? 'This emoji cannot be used as a room picture. Pick another one.'
         : '';
     if (errorText === '') {
-      [sign, signs] = [symbol, offered(symbol)];
+      sign = symbol;
+      signs = offered(symbol);
     }
   }
 

@@ -38,7 +38,9 @@
     about: string;
     go: () => unknown;
   };
-  const [MAX_ROOMS_FOUND, MAX_PEOPLE, MAX_MESSAGES] = [8, 5, 20];
+  const MAX_ROOMS_FOUND = 8;
+  const MAX_PEOPLE = 5;
+  const MAX_MESSAGES = 20;
 
   let wanted = $state('');
   let chosen = $state(0);
@@ -128,7 +130,8 @@
    * so unlisted rooms must be opened by name.
    */
   let other = $derived.by((): Hit[] => {
-    const [name, place] = [wanted.trim(), placeIn(wanted)];
+    const name = wanted.trim();
+    const place = placeIn(wanted);
     if (place !== null) {
       return [
         {

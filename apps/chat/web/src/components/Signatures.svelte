@@ -47,7 +47,8 @@
   let verifiedOwner = $state('');
   let author = $derived(chat.people.nameOf(verifiedOwner || toHex(verdict.author)));
   $effect(() => {
-    const [owner, device] = [person, toHex(verdict.author)];
+    const owner = person;
+    const device = toHex(verdict.author);
     void chat.lists.isDeviceOf(owner, device).then(
       (isOwnersDevice) => (verifiedOwner = isOwnersDevice ? owner : ''),
       () => undefined,
@@ -67,11 +68,9 @@
   const grouped = (bytes: Uint8Array) => toHex(bytes).match(/.{8}/g)?.join(' ');
 
   function wordFor(id: number): keyof typeof SHAPES {
-    const [hasSigned, lied, here] = [
-      verdict.committers.includes(id),
-      lies.get(placeNow(id)) ?? Infinity,
-      Number(verdict.ordered),
-    ];
+    const hasSigned = verdict.committers.includes(id);
+    const lied = lies.get(placeNow(id)) ?? Infinity;
+    const here = Number(verdict.ordered);
     if (lied < here && !hasSigned) {
       return 'excluded for lying';
     }

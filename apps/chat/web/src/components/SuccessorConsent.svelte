@@ -10,7 +10,8 @@
   let hasFailed = $state(false);
 
   function accept(): void {
-    const [from, to] = [toHex(change.pinned.cluster), toHex(change.shown.cluster)];
+    const from = toHex(change.pinned.cluster);
+    const to = toHex(change.shown.cluster);
     carryToSuccessor(from, to)
       .then(() => preparePending(from, to, succession.isSecondAttempt))
       .then(onaccept, () => (hasFailed = true));

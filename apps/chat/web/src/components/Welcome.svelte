@@ -62,7 +62,11 @@
     if (wanted === '' || isBusy) {
       return;
     }
-    [errorText, free, taken, isBusy, invitationFlow.errorText] = ['', '', '', true, ''];
+    errorText = '';
+    free = '';
+    taken = '';
+    isBusy = true;
+    invitationFlow.errorText = '';
     const { invitation } = invitationFlow;
     const { end, room } = invitation === null ? await register(wanted) : await invitationFlow.redeem(chat, invitation, wanted);
     if (end.kind === 'agreed') {

@@ -19,13 +19,16 @@
   let { picture, answers, before, onturn, isCompared = false }: Props = $props();
 
   /** Each step starts with a pause, after which its votes are sent one after another. */
-  const [STILL_MS, GAP_MS, FLIGHT_MS] = [700, 110, 1_000];
+  const STILL_MS = 700;
+  const GAP_MS = 110;
+  const FLIGHT_MS = 1_000;
 
   let arena = $state<HTMLElement>();
   let [width, height] = $state([0, 0]);
   let boxes = $derived(
     [...(width * height > 0 ? (arena?.querySelectorAll<HTMLElement>('.machine') ?? []) : [])].map((box) => {
-      const [halfWidth, halfHeight] = [box.offsetWidth / 2, box.offsetHeight / 2];
+      const halfWidth = box.offsetWidth / 2;
+      const halfHeight = box.offsetHeight / 2;
       return { x: box.offsetLeft + halfWidth, y: box.offsetTop + halfHeight, halfWidth, halfHeight };
     }),
   );
@@ -44,11 +47,13 @@
    * the receiver's.
    */
   function wireOf(vote: Vote) {
-    const [a, b] = [boxes[vote.from], boxes[vote.to]];
+    const a = boxes[vote.from];
+    const b = boxes[vote.to];
     if (a === undefined || b === undefined) {
       return null;
     }
-    const [dx, dy] = [b.x - a.x, b.y - a.y];
+    const dx = b.x - a.x;
+    const dy = b.y - a.y;
     const inside = Math.min(a.halfWidth / Math.abs(dx), a.halfHeight / Math.abs(dy));
     const at = (part: number) => `${a.x + dx * part} ${a.y + dy * part}`;
     const kind = picture.liars.includes(vote.from) ? 'lie' : '';

@@ -38,7 +38,11 @@
 
   const chat = getChat();
   const player: Player = new Player(SCENES, () => {
-    [showing, offered, aside, menu, query] = [player.showing, player.offered, null, null, null];
+    showing = player.showing;
+    offered = player.offered;
+    aside = null;
+    menu = null;
+    query = null;
     game = player.showing.kind === 'game' ? game : ONE_LIAR;
   });
   let showing = $state.raw(player.showing);
@@ -107,7 +111,8 @@
       // If all replicas seemed offline, it was the web app that had lost its connection.
       const wasOffline = (id: number) => before[id]?.state === 'away' && before.some(({ state }) => state !== 'away');
       back = machines.find(({ id, state }) => state === 'here' && wasOffline(id))?.id ?? null;
-      [before, aside] = [machines, null];
+      before = machines;
+      aside = null;
     });
   });
 
@@ -138,7 +143,9 @@
         player.backToLive();
         query = () => (wanted === 'lies' ? recorder.news.find(isAboutVotes) : facts.latest);
       }
-      [view.scene, view.line, demo.news] = [null, null, null];
+      view.scene = null;
+      view.line = null;
+      demo.news = null;
     });
   });
 
@@ -187,7 +194,9 @@
   }
 
   async function applyBehaviour(id: number, behaviour: string) {
-    [menu, aside, query] = [null, null, null];
+    menu = null;
+    aside = null;
+    query = null;
     const reason = await setReplicaBehaviour(chat, id, behaviour);
     aside = reason === '' ? null : { what: 'That did not work.', reason: `${escapeName(reason)}.`, actions: [] };
   }

@@ -8,7 +8,9 @@ import { readTrace } from '../lib/stage/record.ts';
 import { summary } from '../lib/stage/story.ts';
 
 /** Limits on the bytes read from a trace, the replicas drawn, and the replays offered. */
-const [MAX_BYTES, MAX_MEMBERS, MAX_STORIES] = [2 * 1024 * 1024, 16, 20];
+const MAX_BYTES = 2 * 1024 * 1024;
+const MAX_MEMBERS = 16;
+const MAX_STORIES = 20;
 
 /**
  * Returns a notice that offers replays of the faults in a trace, or of its first block if it has no

@@ -87,7 +87,8 @@ class Recorder {
   #onEvent({ cluster }: Chat, storyLog: StoryLog, key: string, lines: string): void {
     const known = this.news;
     storyLog.take(lines, () => conditionsOf(reportsOf(cluster)));
-    [this.news, this.plain] = [storyLog.news, storyLog.plain];
+    this.news = storyLog.news;
+    this.plain = storyLog.plain;
     if (this.news !== known) {
       stored(() => localStorage.setItem(key, storyLog.save()));
     }

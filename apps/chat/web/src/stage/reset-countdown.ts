@@ -15,7 +15,8 @@ let expiry: ReturnType<typeof setTimeout> | undefined;
 
 /** Handles a `start-over` event. Every replica sends it, at slightly different times. */
 export function onRestart(data: string): void {
-  const [parsed, before] = [parseJson(data), demo.restart];
+  const parsed = parseJson(data);
+  const before = demo.restart;
   const inS = count(field(parsed, 'in_s'));
   // If an announcement ends in its last second, the reset was carried out and not cancelled.
   const isDue = before !== null && before.inS <= 1;

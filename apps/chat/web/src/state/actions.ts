@@ -106,10 +106,8 @@ export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[]
   // A provisional index stays, and is looked up when the upload has ended.
   const quote = quoteOf(chat, room, composer.reply).reply ?? composer.reply;
   files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), quote]));
-  [composer.attached, composer.leaving] = [
-    composer.attached.filter((one) => !files.includes(one)),
-    [...composer.leaving, ...files],
-  ];
+  composer.attached = composer.attached.filter((one) => !files.includes(one));
+  composer.leaving = [...composer.leaving, ...files];
   composer.sent();
   files.forEach(({ name, signal }) => recordUnsavedFile(chat.device, name, signal));
   for (const one of files) {

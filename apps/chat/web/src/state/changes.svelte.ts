@@ -105,7 +105,8 @@ class Changes {
   async #poll(): Promise<void> {
     if (!this.#isLooking) {
       this.#isLooking = true;
-      const [committee, own] = [{ ...this.#chat.committee }, { id: this.#chat.cluster.me, url: baseUrl() }];
+      const committee = { ...this.#chat.committee };
+      const own = { id: this.#chat.cluster.me, url: baseUrl() };
       const get = (path: string) => this.#chat.replicas.getFrom(own, path).catch(() => null);
       try {
         const [changes, status] = await Promise.all([get('/api/v1/changes'), get('/status')]);

@@ -121,7 +121,8 @@ export class Chat {
     const own = Number(field(description, 'me') ?? 0);
     this.replicas = replicasOf(description);
     this.controls = new Replicas(this.replicas.origins);
-    const [{ cluster }, trust] = [this, new Trust(this.replicas, first)];
+    const { cluster } = this;
+    const trust = new Trust(this.replicas, first);
     const client = (this.client = new CoreClient({
       key,
       trust,
@@ -136,7 +137,8 @@ export class Chat {
     if (clusterBefore(clusterId) !== null) {
       detachDrafts(clusterId, sessionStorage);
     }
-    [cluster.committee, cluster.me] = [committee, own];
+    cluster.committee = committee;
+    cluster.me = own;
     cluster.nameOf = (id) => namesOf(this.description, committee.demo, () => this.ownMachine)(id);
     cluster.suspect = (replica, reason, accuse) => this.committeeFollower.suspect(replica, reason, accuse);
     cluster.isAtOwnAddress = (replica) => this.committeeFollower.isAtOwnAddress(replica);
@@ -146,7 +148,8 @@ export class Chat {
     this.committee = committee;
     this.key = key;
     this.wasReset = wasReset;
-    [this.me, this.device] = [key.person, toHex(key.publicKey)];
+    this.me = key.person;
+    this.device = toHex(key.publicKey);
     this.#statements = new Statements(this.replicas, committee, onLie);
     const record = recordLastSeen(clusterId);
     this.#statements.onMark = (mark) => record(this.blocksBefore + mark);
@@ -343,7 +346,8 @@ export class Chat {
     // Request persistent storage. The key exists only here, and the browser could otherwise evict
     // it.
     void navigator.storage?.persist().catch(() => false);
-    [this.invitationFlow.errorText, this.source.guest] = ['', null];
+    this.invitationFlow.errorText = '';
+    this.source.guest = null;
     // The code's dialog opens together with the chat, so that it interrupts nothing.
     const prepared = this.committee.demo ? null : Promise.all([this.devices.load(), lazy.load()]);
     await this.rooms.refresh();
@@ -442,7 +446,8 @@ export class Chat {
    * receipt.
    */
   async #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: OutgoingRequest): Promise<void> {
-    const [{ rooms }, tookMs] = [this, Date.now() - sending.sentAtMs];
+    const { rooms } = this;
+    const tookMs = Date.now() - sending.sentAtMs;
     this.reached(verdict);
     this.deletedEdits.note(sending, verdict.sequence);
     const entry = provenEntry(verdict, this.name ?? '', this.me);

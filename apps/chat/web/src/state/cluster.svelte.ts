@@ -261,7 +261,8 @@ export class Cluster {
   #showNext(): void {
     clearTimeout(this.#errorTimer);
     this.#errorTimer = undefined;
-    [this.shown, this.isConnecting] = [this.#next, this.#next === null && this.#wantsStream];
+    this.shown = this.#next;
+    this.isConnecting = this.#next === null && this.#wantsStream;
   }
 
   /**
@@ -320,7 +321,8 @@ export class Cluster {
 
   /** Keeps valid evidence against a current member, from any epoch. The input may be any JSON. */
   async takeEvidence(json: Json): Promise<void> {
-    const [proof, { committee }] = [field(json, 'proof'), this];
+    const proof = field(json, 'proof');
+    const { committee } = this;
     if (typeof proof !== 'string' || committee === null) {
       return;
     }
@@ -358,14 +360,17 @@ export class Cluster {
    * lie is kept for as long as the liar is a member.
    */
   renumber(before: Committee, now: Committee): void {
-    const [old, keys] = [keysOf(before), keysOf(now)];
+    const old = keysOf(before);
+    const keys = keysOf(now);
     this.evidence = this.evidence.flatMap((one) => numberedIn(now, one));
     this.noticed = this.evidence.find(({ reported }) => reported.id === this.noticed?.id)?.reported ?? null;
     this.#faults = this.#faults
       .map((fault) => ({ ...fault, replica: keys.indexOf(old[fault.replica] ?? '') }))
       .filter(({ replica, isSigned }) => isSigned && replica >= 0 && !now.demo);
-    [this.status, this.witnesses] = [null, []];
-    [this.isOwnSilent, this.#next] = [false, null];
+    this.status = null;
+    this.witnesses = [];
+    this.isOwnSilent = false;
+    this.#next = null;
     clearTimeout(this.#errorTimer);
     this.#errorTimer = undefined;
     this.#offlineFromMs.clear();

@@ -23,7 +23,8 @@ import { storeApp } from '../lib/browser/service-worker.ts';
 import { KnownProfiles } from './profiles.svelte.ts';
 
 /** The timeout for a replica's committee response, and the pause between rounds of requests. */
-const [TIMEOUT_MS, PAUSE_MS] = [1_500, 250];
+const TIMEOUT_MS = 1_500;
+const PAUSE_MS = 250;
 /**
  * The grace period after a membership change, in which messages signed before it may still arrive.
  */
@@ -55,8 +56,10 @@ export class CommitteeFollower {
     this.description = $state.raw(description);
     const { committee, replicas } = trust;
     this.#crossedMs = Number(committee.past.at(-1)?.timeUs ?? 0n) / 1_000;
-    [this.#replicas, this.#onEpochChange] = [replicas, onEpochChange];
-    [this.#trust, this.committee] = [trust, committee];
+    this.#replicas = replicas;
+    this.#onEpochChange = onEpochChange;
+    this.#trust = trust;
+    this.committee = committee;
     trust.onChange = (next, before) => this.#cross(next, before);
     this.profiles = new KnownProfiles(replicas, this.committee);
     this.confirmed = $derived(confirmed(this.description, this.committee, this.profiles.all, baseUrl()));

@@ -56,7 +56,8 @@ export class ComposerState {
    * message again.
    */
   answer(index: number): void {
-    [this.#reply, this.#edit] = [index, this.#edit && { ...this.#edit, isOpen: false }];
+    this.#reply = index;
+    this.#edit = this.#edit && { ...this.#edit, isOpen: false };
     this.#keep();
   }
 
@@ -98,7 +99,8 @@ export class ComposerState {
 
   /** Replaces the draft with one from another of the user's devices. */
   takeDraft({ text, reply }: Written): void {
-    [this.#draft, this.#reply] = [text, reply];
+    this.#draft = text;
+    this.#reply = reply;
     this.#keep();
   }
 

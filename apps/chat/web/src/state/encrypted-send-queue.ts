@@ -26,7 +26,8 @@ const PUBLIC = '\n';
  * stops while the device sleeps, and the wall clock can be set back.
  */
 export function freshness(): () => boolean {
-  const [wall, monotonic] = [Date.now(), performance.now()];
+  const wall = Date.now();
+  const monotonic = performance.now();
   return () => [Date.now() - wall, performance.now() - monotonic].every((ageMs) => ageMs >= 0 && ageMs < FRESH_MS);
 }
 
@@ -99,7 +100,8 @@ export function encryptingQueue(encryptor: Encryptor, connection?: Connection): 
     // An expired check of the room key is repeated, so that no replica receives a message that is
     // encrypted for a since-removed member.
     async substitute(prepared) {
-      const [written, name] = [decodeWritten(prepared), toHex(digest(prepared))];
+      const written = decodeWritten(prepared);
+      const name = toHex(digest(prepared));
       const isFresh = freshnessChecks.get(name)?.();
       freshnessChecks.delete(name);
       return written === null || isFresh || !encryptor.mayBeEncrypted(written.room) || (await encryptor.isCurrent(written))

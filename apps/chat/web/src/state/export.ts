@@ -41,7 +41,8 @@ export async function exportRoom(chat: Chat, name: string, title: string, onProg
     .map((row) => ({ ...row, author: chat.people.nameOf(row.key) || 'Somebody' }));
   const messages = items.filter((item) => item.kind === 'message');
   const undeleted = messages.filter(({ isDeleted }) => !isDeleted);
-  const [files, receipts]: [(ZipEntry | null)[], (ZipEntry | null)[]] = [[], []];
+  const files: (ZipEntry | null)[] = [];
+  const receipts: (ZipEntry | null)[] = [];
   /**
    * The digest of each saved file, by message index. For an encrypted file or a blob it differs
    * from the ID in the room.

@@ -64,6 +64,7 @@ export class Gestures {
 
   cancel(): void {
     clearTimeout(this.#holding);
-    [this.#on, this.pulled] = [null, null];
+    this.#on = null;
+    this.pulled = null;
   }
 }

@@ -60,14 +60,14 @@ export class InvitationFlow {
     if (!isInvitation(text, cluster)) {
       return false;
     }
-    [this.invitation, this.inviter, this.room] = [readInvitation(text), '', ''];
-    [this.isAsking, this.errorText, this.isRoomEncrypted, this.isOwnerLink, this.#claims] = [
-      false,
-      '',
-      false,
-      false,
-      claimsOf(text),
-    ];
+    this.invitation = readInvitation(text);
+    this.inviter = '';
+    this.room = '';
+    this.isAsking = false;
+    this.errorText = '';
+    this.isRoomEncrypted = false;
+    this.isOwnerLink = false;
+    this.#claims = claimsOf(text);
     this.#anchor = anchorIn(text)?.digest;
     if (this.invitation === null) {
       this.end('This invitation link is incomplete: ask the sender for the whole link.');
@@ -80,7 +80,9 @@ export class InvitationFlow {
    * failed.
    */
   end(errorText = ''): void {
-    [this.invitation, this.isAsking, this.errorText] = [null, false, errorText];
+    this.invitation = null;
+    this.isAsking = false;
+    this.errorText = errorText;
     history.replaceState(history.state, '', location.pathname + location.search);
   }
 
@@ -124,7 +126,9 @@ export class InvitationFlow {
       return;
     }
     this.appearance = this.isRoomEncrypted ? { title, sign: '', hue: null } : appearances?.get(room);
-    [this.room, this.inviter, this.isOwnerLink] = [room, by?.key ?? '', room !== '' && by === null];
+    this.room = room;
+    this.inviter = by?.key ?? '';
+    this.isOwnerLink = room !== '' && by === null;
     if (by !== null) {
       people.noteName(by.key, by.name);
     }

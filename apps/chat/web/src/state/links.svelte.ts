@@ -42,7 +42,8 @@ export class Links {
   #started: Promise<unknown> = Promise.resolve();
 
   constructor(room: string, chat: Chat) {
-    [this.#room, this.#chat] = [room, chat];
+    this.#room = room;
+    this.#chat = chat;
     this.#own = new OwnLinks(toHex(chat.committee.cluster));
   }
 
@@ -98,7 +99,8 @@ export class Links {
     const seed = crypto.getRandomValues(new Uint8Array(32));
     const { publicKey } = ticketOf(seed);
     const { label, hasHistory } = terms;
-    const [own, before] = [{ key: toHex(publicKey), seed: toHex(seed), isGiven: false, label, hasHistory }, this.shown];
+    const own = { key: toHex(publicKey), seed: toHex(seed), isGiven: false, label, hasHistory };
+    const before = this.shown;
     this.#own.keep(own);
     this.errorText = await createLink(this.#chat, this.#room, { key: publicKey, ...terms });
     if (this.errorText !== '') {

@@ -17,14 +17,16 @@ import type { Chat } from './chat.svelte.ts';
 
 const POLL_MS = 250;
 /** The intervals at which the open room and the room list are reloaded while they are outdated. */
-const [ROOM_MS, LIST_MS] = [1_000, 2_000];
+const ROOM_MS = 1_000;
+const LIST_MS = 2_000;
 /** The interval at which the user's own devices are reloaded while they are outdated. */
 const DEVICES_MS = 3_000;
 /**
  * The intervals at which all replicas are asked for statements: while a member's status is
  * uncertain, and while one is offline.
  */
-const [UNCERTAIN_MS, OFFLINE_MS] = [1_000, 5_000];
+const UNCERTAIN_MS = 1_000;
+const OFFLINE_MS = 5_000;
 /**
  * The interval at which all replicas are asked for statements in a healthy cluster. Otherwise clock
  * drift could make old statements look fresh.
@@ -44,7 +46,8 @@ const IDLE_POLL_MS = 35_000;
 /** An idle tab asks all replicas this often while it hears of too few members. */
 const IDLE_UNCERTAIN_MS = 120_000;
 /** An idle tab repeats a failed query this often. For `AWAKE_MS` after an event it is faster. */
-const [IDLE_RETRY_MS, AWAKE_MS] = [60_000, 5_000];
+const IDLE_RETRY_MS = 60_000;
+const AWAKE_MS = 5_000;
 /** The interval at which the web app checks for a newer rules version while new blocks arrive. */
 const RULES_MS = 2_000;
 /** The interval at which a member that claims to have evidence is asked for it. */
@@ -94,7 +97,9 @@ export class Live {
   readonly #news = new Backlog<ServerEvent>(MAX_WAITING, (event) => this.#take(event));
 
   constructor(chat: Chat, statements: Statements, queryClient: QueryClient) {
-    [this.#chat, this.#statements, this.#queryClient] = [chat, statements, queryClient];
+    this.#chat = chat;
+    this.#statements = statements;
+    this.#queryClient = queryClient;
     this.#streams = { active: this.#share(false), idle: this.#share(true) };
   }
 

@@ -85,7 +85,9 @@ export class LoadedEntries {
     this.#byIndex.clear();
     this.#firstCopies.clear();
     this.#timeline = new Timeline();
-    [this.first, this.newest, this.window] = [index, index - 1, null];
+    this.first = index;
+    this.newest = index - 1;
+    this.window = null;
   }
 
   /** Replaces any earlier window with an empty one, which grows as adjacent entries are added. */
@@ -160,7 +162,8 @@ export class LoadedEntries {
   }
 
   show(): void {
-    const [all, { window }] = [this.#timeline.items(), this];
+    const all = this.#timeline.items();
+    const { window } = this;
     const first = startOf(all, this.first);
     this.recent = first === 0 ? all : all.slice(first);
     this.items = window === null ? this.recent : all.slice(startOf(all, window.from), startOf(all, window.end));

@@ -41,7 +41,8 @@ export class Members {
         (found) => {
           found.forEach(({ key, name }) => chat.people.noteName(key, name));
           if (isLatest || !this.isKnown) {
-            [this.all, this.isKnown] = [inOrder(found.map((one) => ({ ...one, role: roleIn(chat, info, one) }))), true];
+            this.all = inOrder(found.map((one) => ({ ...one, role: roleIn(chat, info, one) })));
+            this.isKnown = true;
           }
         },
         () => undefined,

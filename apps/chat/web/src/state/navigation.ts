@@ -62,7 +62,8 @@ export function closeRoom(chat: Chat, name: string): void {
   savePollDraft(name, null, draftStore());
   if (wasOpen) {
     saveOpenRoom(chat.me, '', draftStore());
-    [view.panel, view.isTyping] = [null, false];
+    view.panel = null;
+    view.isTyping = false;
     view.go(location.pathname + location.search);
     chat.follow();
   }

@@ -30,7 +30,8 @@ export class Notifier {
   readonly #unreadAt = new Map<string, number>();
 
   constructor(chat: Chat, system: Pick<Notifications, 'show' | 'withdraw'>) {
-    [this.#chat, this.#system] = [chat, system];
+    this.#chat = chat;
+    this.#system = system;
   }
 
   /** Announces another user's new entry, unless that happened while it was unconfirmed (U18). */
@@ -135,7 +136,8 @@ export class Notifier {
       const after = this.#visible.get(room)?.checked ?? Infinity;
       const isDue = after + 1 < (rooms.info(room)?.nextIndex ?? 0);
       const entries = isDue ? (await source.entries(room, { after, limit: MAX_ROOMS })).entries : [];
-      const [last, visible] = [entries.at(-1), this.#visible.get(room)];
+      const last = entries.at(-1);
+      const visible = this.#visible.get(room);
       if (last === undefined || visible === undefined) {
         return;
       }

@@ -15,7 +15,8 @@ export class KnownProfiles {
   #retry: ReturnType<typeof setTimeout> | undefined;
 
   constructor(replicas: Replicas, committee: Committee) {
-    [this.#replicas, this.#committee] = [replicas, committee];
+    this.#replicas = replicas;
+    this.#committee = committee;
     this.all = storedProfiles(toHex(committee.cluster));
   }
 

@@ -50,7 +50,8 @@ export class Push {
   readonly #searched = new Map<string, number>();
 
   constructor(chat: Chat) {
-    [this.#chat, this.#cluster] = [chat, toHex(chat.committee.cluster)];
+    this.#chat = chat;
+    this.#cluster = toHex(chat.committee.cluster);
     for (const input of ['keydown', 'pointerdown', 'pointermove', 'wheel']) {
       addEventListener(input, () => (this.#inputMs = Date.now()), { capture: true, passive: true });
     }
@@ -111,7 +112,8 @@ export class Push {
         await (this.#isWanted ? this.#subscribe() : this.#unsubscribe());
       }
     } catch (error) {
-      [this.isOn, this.error] = [false, error instanceof NotStoredError ? 'store' : 'subscribe'];
+      this.isOn = false;
+      this.error = error instanceof NotStoredError ? 'store' : 'subscribe';
     }
   });
 
@@ -129,12 +131,15 @@ export class Push {
       const subscriber = { manager, person, device, committee: committee.digest, send: this.#send };
       const isNew = await updateSubscription(subscriber, { levels, reports });
       const reported = (isNew ? await fetchPushReports(chat) : reports).find(({ error }) => error !== '');
-      [this.isOn, this.error] = [true, reported?.error ?? ''];
+      this.isOn = true;
+      this.error = reported?.error ?? '';
     }
   }
 
   async #unsubscribe(): Promise<void> {
-    [this.isOn, this.error, this.#shared] = [false, '', null];
+    this.isOn = false;
+    this.error = '';
+    this.#shared = null;
     // The replicas delete a revoked device's record themselves.
     if ((await endSubscription()) && !this.#chat.isOutside) {
       await this.#send({ kind: 'set-push', record: null });

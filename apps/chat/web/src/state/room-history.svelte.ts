@@ -11,7 +11,9 @@ import { coalesced } from 'outvote-client/browser';
 import type { LoadedEntries } from './loaded-entries.svelte.ts';
 
 /** Entries loaded before and after the target of a jump, and per page while the user scrolls. */
-const [BEFORE, AFTER, PAGE] = [40, 60, 100];
+const BEFORE = 40;
+const AFTER = 60;
+const PAGE = 100;
 const RETRY_MS = 2_000;
 
 export class RoomHistory {
@@ -23,7 +25,9 @@ export class RoomHistory {
   readonly #log: ChangeLog;
 
   constructor(source: ChatSource, room: string, loaded: LoadedEntries) {
-    [this.#source, this.#room, this.#entries] = [source, room, loaded];
+    this.#source = source;
+    this.#room = room;
+    this.#entries = loaded;
     this.#log = changeLogOf(source, room);
   }
 
@@ -58,7 +62,8 @@ export class RoomHistory {
   }
 
   #add(entries: readonly Entry[]): void {
-    const [first, last] = [entries[0], entries.at(-1)];
+    const first = entries[0];
+    const last = entries.at(-1);
     if (first !== undefined && last !== undefined) {
       this.#log.record(entries, { from: first.index, end: last.index + 1 });
     }

@@ -25,7 +25,8 @@ const FEW_ROWS = 50;
  * Loading a long history survives this many consecutive failures, with a growing pause between
  * attempts.
  */
-const [MAX_FAILURES, PAUSE_MS] = [5, 500];
+const MAX_FAILURES = 5;
+const PAUSE_MS = 500;
 /** A room opens at its first unread entry only if fewer than this many entries follow it. */
 const FAR = 500;
 /**
@@ -126,7 +127,8 @@ export class Room {
       while (!this.#isFull && !(await this.#loadNewer())) {
         // Keep loading even after a short page, because long messages make pages short.
       }
-      [this.error, this.isClosed] = ['', false];
+      this.error = '';
+      this.isClosed = false;
       // Load back to the first unread entry, unless it is too far back.
       if (!this.isLoaded && this.firstNew !== null && this.entries.newest - this.firstNew < FAR) {
         await this.reach(this.firstNew);
@@ -139,7 +141,10 @@ export class Room {
       this.block = this.#isFull || !this.isLoaded ? this.block : Math.max(this.block, mark);
     } catch (error) {
       if (this.isExpected && isAccessDenied(error)) {
-        [this.error, this.isClosed, this.isLoaded, this.block] = ['', false, true, mark];
+        this.error = '';
+        this.isClosed = false;
+        this.isLoaded = true;
+        this.block = mark;
         return;
       }
       this.#failed(error);
@@ -156,7 +161,8 @@ export class Room {
       this.entries.beginAt(this.#floor);
       this.entries.add(saved.entries);
       this.entries.show();
-      [this.savedMs, this.isLoaded] = [saved.savedMs, true];
+      this.savedMs = saved.savedMs;
+      this.isLoaded = true;
     }
   }
 
@@ -259,7 +265,8 @@ export class Room {
     try {
       await (loaded.window === null ? this.#extendRecent() : this.history?.extend(direction));
       this.hasEarlier = loaded.start > this.#floor;
-      [this.error, this.isClosed] = ['', false];
+      this.error = '';
+      this.isClosed = false;
     } catch (error) {
       this.#failed(error);
       this.block = -1;

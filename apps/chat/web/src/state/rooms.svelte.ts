@@ -194,11 +194,13 @@ export class Rooms {
         this.#source.version > 1 ? this.#count(listed).then((all) => this.#applyOverrides(all)) : this.#preview(listed);
       await this.appearances.follow(listed);
       this.#take(await whole);
-      [this.block, this.isBehind] = [mark, false];
+      this.block = mark;
+      this.isBehind = false;
       void this.#save(listed, mark);
     } catch {
       // Keep the old list, and mark it as outdated so that it is requested again.
-      [this.block, this.isBehind] = [-1, true];
+      this.block = -1;
+      this.isBehind = true;
     }
   });
 
@@ -212,7 +214,8 @@ export class Rooms {
     const saved = this.hasListed ? null : await (await this.#services.offlineCopy)?.list();
     if (saved != null && !this.hasListed) {
       this.appearances.restore(saved.appearances);
-      [this.list, this.savedMs] = [latestFirst(saved.rooms), saved.savedMs];
+      this.list = latestFirst(saved.rooms);
+      this.savedMs = saved.savedMs;
     }
   }
 
@@ -227,7 +230,8 @@ export class Rooms {
   #take(listed: readonly RoomInfo[]): void {
     // Nothing of a saved list is kept, and messages that arrived since cause no notification.
     const before = new Map(this.savedMs === null ? this.list.map((room) => [room.name, room]) : []);
-    [this.hasListed, this.savedMs] = [true, null];
+    this.hasListed = true;
+    this.savedMs = null;
     this.opened.filter(({ savedMs }) => savedMs !== null).forEach((room) => void room.refresh());
     const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
     for (const room of listed.filter((one) => this.#isShown(one))) {

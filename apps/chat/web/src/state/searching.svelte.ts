@@ -11,11 +11,13 @@ import { coalesced } from 'outvote-client/browser';
 import type { Rooms } from './rooms.svelte.ts';
 
 /** Entries searched before the user asks for all: in the open room, and in each other room. */
-const [RECENT_HERE, RECENT_ELSEWHERE] = [10_000, 1_000];
+const RECENT_HERE = 10_000;
+const RECENT_ELSEWHERE = 1_000;
 /** Holds about 100,000 short messages. */
 const CACHE_BYTES = 24 * 1024 * 1024;
 /** A long search survives this many failed requests in a row. */
-const [MAX_FAILURES, PAUSE_MS] = [5, 500];
+const MAX_FAILURES = 5;
+const PAUSE_MS = 500;
 
 type Task = { search: RoomSearch; failures: number; isClosed: boolean; keyArrivals: number };
 
@@ -39,7 +41,9 @@ export class Searching {
 
   constructor(rooms: Rooms, source: ChatSource, unsettled: Unsettled, cacheBytes = CACHE_BYTES) {
     this.#unsettled = unsettled;
-    [this.#rooms, this.#source, this.#budget] = [rooms, source, { bytes: cacheBytes }];
+    this.#rooms = rooms;
+    this.#source = source;
+    this.#budget = { bytes: cacheBytes };
   }
 
   /** The open room first, then the rooms that the user has joined or looked into. */
@@ -90,10 +94,12 @@ export class Searching {
 
   /** The share of the requested entries that has been searched, from 0 to 1. */
   get progress(): number {
-    let [done, total] = [0, 0];
+    let done = 0;
+    let total = 0;
     for (const room of this.#wanted) {
       const { start = room.nextIndex, from = start } = this.#tasks.get(room.name)?.search ?? {};
-      [done, total] = [done + start - from, total + start - Math.min(from, this.#limit(room, start))];
+      done = done + start - from;
+      total = total + start - Math.min(from, this.#limit(room, start));
     }
     return total === 0 ? 1 : done / total;
   }
@@ -121,13 +127,15 @@ export class Searching {
   }
 
   searchAll(): Promise<void> {
-    [this.isExhaustive, this.#isStopped] = [true, false];
+    this.isExhaustive = true;
+    this.#isStopped = false;
     return this.refresh();
   }
 
   /** The results so far stay, and `searchAll` continues from here. */
   stop(): void {
-    [this.#isStopped, this.isBusy] = [true, false];
+    this.#isStopped = true;
+    this.isBusy = false;
   }
 
   end(): void {
@@ -154,7 +162,8 @@ export class Searching {
       await this.#step(room, room === changed);
       this.#revision = {};
     }
-    [this.isBusy, this.#revision] = [false, {}];
+    this.isBusy = false;
+    this.#revision = {};
   });
 
   #hasOlderWork(room: RoomInfo): boolean {
@@ -180,7 +189,8 @@ export class Searching {
 
   /** A room in which something could not be decrypted is searched again when keys arrive. */
   #taskOf({ name, nextIndex }: RoomInfo): Task {
-    const [known, keyArrivals] = [this.#tasks.get(name), this.#rooms.keyArrivals(name)];
+    const known = this.#tasks.get(name);
+    const keyArrivals = this.#rooms.keyArrivals(name);
     if (known !== undefined && (known.keyArrivals === keyArrivals || !known.search.hasSkipped)) {
       return known;
     }

@@ -34,7 +34,8 @@ const START_MS = 20_000;
 /** The delay before the replicas known from the last visit are also asked for the committee. */
 const OTHERS_MS = 500;
 /** While no replica responds, the delay before the user is told, and the pause between attempts. */
-const [SILENCE_MS, RETRY_MS] = [3_000, 3_000];
+const SILENCE_MS = 3_000;
+const RETRY_MS = 3_000;
 /** How long the start waits for a busy service worker. Its changes are otherwise adopted later. */
 const WORKER_MS = 1_000;
 const CLUSTER = '/api/v1/cluster';

@@ -33,7 +33,8 @@ export class Upload {
   readonly done: Promise<PreparedBlob | null>;
 
   constructor(chat: Chat, file: File, recording?: Recording) {
-    [this.name, this.type] = [file.name, file.type];
+    this.name = file.name;
+    this.type = file.type;
     this.done = this.#prepareBlob(chat, file, recording).catch((error: unknown) => this.fail(error));
   }
 

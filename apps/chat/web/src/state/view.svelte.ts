@@ -76,7 +76,10 @@ export class View {
     } else {
       history.replaceState({ ...entry(), panel } satisfies HistoryState, '');
     }
-    [this.panel, this.scene, this.line, this.isAskingMachines] = [panel, scene, line, false];
+    this.panel = panel;
+    this.scene = scene;
+    this.line = line;
+    this.isAskingMachines = false;
   }
 
   close(): void {

@@ -93,7 +93,9 @@ export class Viewport<T extends { index: number }> {
       return;
     }
     const edge = top - this.drift;
-    [this.top, this.isAtEnd, this.isMoving] = [top, isAtEnd, true];
+    this.top = top;
+    this.isAtEnd = isAtEnd;
+    this.isMoving = true;
     this.#anchor = this.#anchorAt(edge);
   }
 
@@ -112,18 +114,23 @@ export class Viewport<T extends { index: number }> {
 
   /** Anchors the list to its end, so that new rows stay visible. */
   follow(): void {
-    [this.isAtEnd, this.isMoving, this.#anchor] = [true, false, null];
+    this.isAtEnd = true;
+    this.isMoving = false;
+    this.#anchor = null;
   }
 
   /** Anchors this row at `below` pixels from the top edge. */
   keep(index: number, below: number): void {
-    [this.isAtEnd, this.isMoving, this.#anchor] = [false, false, { index, below }];
+    this.isAtEnd = false;
+    this.isMoving = false;
+    this.#anchor = { index, below };
   }
 
   /** Scrolls as little as necessary to make this row visible. */
   reveal(index: number): void {
     const place = placeOf(this.#layout.items, index);
-    const [from, end] = [this.#rows.top(place), this.#rows.top(place + 1)];
+    const from = this.#rows.top(place);
+    const end = this.#rows.top(place + 1);
     if (from < this.edge) {
       this.keep(index, 8);
     } else if (end > this.edge + this.height) {

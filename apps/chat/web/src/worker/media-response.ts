@@ -37,7 +37,8 @@ export async function mediaResponse(
   userAgent: string,
 ): Promise<Response> {
   const { searchParams } = new URL(request.url);
-  const [type, size] = [playableType(searchParams.get('type') ?? ''), Number(searchParams.get('size') ?? NaN)];
+  const type = playableType(searchParams.get('type') ?? '');
+  const size = Number(searchParams.get('size') ?? NaN);
   if (type === null || !Number.isSafeInteger(size) || size < 0 || request.mode === 'navigate') {
     return failure(404);
   }

@@ -10,7 +10,8 @@ const DEADLINE_MS = 8_000;
  * The constant text is shown after this long without a result. Where a later result cannot replace
  * it, it waits until shortly before the deadline.
  */
-const [CONSTANT_AFTER_MS, FINAL_CONSTANT_AFTER_MS] = [5_000, 7_000];
+const CONSTANT_AFTER_MS = 5_000;
+const FINAL_CONSTANT_AFTER_MS = 7_000;
 /** How long a notification waits for the list of those that it should replace. */
 const LIST_MS = 800;
 
@@ -47,7 +48,8 @@ export class PushNotifications {
    * seconds. Without `canReplace`, a push therefore shows exactly one notification.
    */
   constructor(registration: Registration, canReplace: boolean) {
-    [this.#registration, this.#canReplace] = [registration, canReplace];
+    this.#registration = registration;
+    this.#canReplace = canReplace;
   }
 
   /**

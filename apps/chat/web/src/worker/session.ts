@@ -58,7 +58,10 @@ export class Session {
   readonly #statements: Statements;
 
   private constructor(state: SharedState, description: Json, committee: Committee, key: SigningKey) {
-    [this.committee, this.key, this.me, this.device] = [committee, key, state.person, state.device];
+    this.committee = committee;
+    this.key = key;
+    this.me = state.person;
+    this.device = state.device;
     this.replicas = replicasOf(description);
     this.#client = new CoreClient({ key, trust: new Trust(this.replicas, committee), onLie, describe: describeRejection });
     this.#statements = new Statements(this.replicas, committee, onLie);

@@ -42,7 +42,9 @@ export class StoredApp {
   #storing: Promise<string[] | null> | null = null;
 
   constructor(scope: string, build: Build) {
-    [this.#scope, this.#build, this.#prefix] = [scope, build, `outvote.app ${scope} `];
+    this.#scope = scope;
+    this.#build = build;
+    this.#prefix = `outvote.app ${scope} `;
     this.#cacheName = this.#prefix + build.id;
   }
 
@@ -66,7 +68,8 @@ export class StoredApp {
       return null;
     }
     const path = url.slice(this.#scope.length) || START_PAGE;
-    const [isHashed, isListed] = [path.startsWith(HASHED), Object.hasOwn(this.#build.files, path)];
+    const isHashed = path.startsWith(HASHED);
+    const isListed = Object.hasOwn(this.#build.files, path);
     if (isHashed && isListed) {
       // A proxy may rewrite files, so the server's current response is the last resort.
       return this.#find(path).then((stored) => stored ?? this.#fetchVerified(path).catch(() => fetchUncached(request)));
@@ -173,7 +176,8 @@ export class StoredApp {
     for (const name of await this.#otherCaches()) {
       const missing = await this.#missingIn(name, needed);
       if ((!hasKeptOne || missing.length < needed.length) && (await this.#isComplete(name))) {
-        [hasKeptOne, needed] = [true, missing];
+        hasKeptOne = true;
+        needed = missing;
       } else {
         await caches.delete(name);
       }

@@ -113,7 +113,8 @@ async function loadDisplayNames({ people, source }: Session): Promise<void> {
 export async function findUnread(session: Session, state: SharedState): Promise<Unread> {
   const { source, people, encryption, me } = session;
   // Every response below is from this block or a later one.
-  const [block, preferences] = [source.mark, readPreferences()];
+  const block = source.mark;
+  const preferences = readPreferences();
   const { rooms: unread, read } = await unreadRooms(session, state);
   const countIn = (room: RoomInfo) =>
     preferences.countWanted(room, Math.min(room.unread ?? 0, room.nextIndex - (room.floor ?? 0)));

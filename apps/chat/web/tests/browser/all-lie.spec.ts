@@ -31,12 +31,10 @@ async function user(demo: Demo, name: string) {
 
 // K10, K13
 test('all replicas together cannot write in a member’s name, or pass a stranger off as a member', async ({ person, demo }) => {
-  const [vera, ben, cyd, spy] = [
-    await person(0, 'Vera'),
-    await user(demo, 'ben'),
-    await user(demo, 'cyd'),
-    await user(demo, 'spy'),
-  ];
+  const vera = await person(0, 'Vera');
+  const ben = await user(demo, 'ben');
+  const cyd = await user(demo, 'cyd');
+  const spy = await user(demo, 'spy');
   const replicas = await LyingReplicas.inFrontOf(demo, vera);
   const reloadWith = async (lie: Lie) => {
     replicas.lie(lie);
@@ -107,7 +105,8 @@ test('all replicas together cannot read a room: members make its keys and encryp
   demo,
 }) => {
   const [page, dan] = [await person(0, 'Wanda'), await user(demo, 'dan'), await user(demo, 'eli')];
-  const [replicas, own] = [await LyingReplicas.inFrontOf(demo, page), await encryptionPair(page)];
+  const replicas = await LyingReplicas.inFrontOf(demo, page);
+  const own = await encryptionPair(page);
   const planted = random(32);
   await post(page, 'public words');
 
@@ -144,7 +143,8 @@ test('all replicas together cannot read a room: members make its keys and encryp
   });
 
   await test.step('no room key is encrypted for a key that the replicas name', async () => {
-    const [theirs, before] = [await newPair(), rotations(replicas).length];
+    const theirs = await newPair();
+    const before = rotations(replicas).length;
     replicas.lie(({ kind }, response) =>
       kind === QUERY.roster ? concat(response.subarray(0, -32), theirs.publicKey) : undefined,
     );

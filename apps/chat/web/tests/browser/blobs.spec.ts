@@ -29,13 +29,15 @@ type Transfer = { method: string; url: string; chunk: number; headers: Record<st
  * Meanwhile pieces are refused, so that chunks go whole, and exactly the earlier ones arrive.
  */
 function watchTransfers(): void {
-  const [transfers, original] = [[] as Transfer[], globalThis.fetch];
+  const transfers = [] as Transfer[];
+  const original = globalThis.fetch;
   const fetch = async (url: string, init?: RequestInit) => {
     if (!url.includes('/api/v1/blobs/')) {
       return original(url, init);
     }
     const { method = 'GET', headers, body, signal } = init ?? {};
-    const [part, stalled] = [url.split('/').at(-1), Number.parseInt(localStorage.getItem('stalled chunk') ?? '')];
+    const part = url.split('/').at(-1);
+    const stalled = Number.parseInt(localStorage.getItem('stalled chunk') ?? '');
     const chunk = Number(part === 'pieces' ? (body as Uint8Array)[0] : part);
     const transfer = { method, url, chunk, headers: headers as Record<string, string>, isAccepted: false };
     transfers.push(transfer);

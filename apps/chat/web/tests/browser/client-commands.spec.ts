@@ -36,10 +36,8 @@ function intercept(route: string, handle: (send: () => Promise<Response>) => Pro
 // R13
 test('devices with one userKey store equal commands, in turns and at the same moment', async () => {
   const userKey = randomBytes(32);
-  const [laptop, phone] = [
-    await join('kim', { userKey }, 'laptop'),
-    await join('kim', { userKey, gateways: [cluster.url(1)] }, 'phone'),
-  ];
+  const laptop = await join('kim', { userKey }, 'laptop');
+  const phone = await join('kim', { userKey, gateways: [cluster.url(1)] }, 'phone');
   // Both devices sign before either request arrives.
   const held: (() => void)[] = [];
   const holding = intercept('/submit', (send) => new Promise<void>((release) => held.push(release)).then(send));
@@ -74,7 +72,9 @@ test('the guide’s recipe makes a second browser the same user', async ({ page,
 
 // E3
 test('if batches are refused, commands keep their order if they arrive in reverse and lose a receipt', async ({ page }) => {
-  const [tab, texts, held] = [await connectIn(page, cluster), numbered('note', 30), [] as (() => void)[]];
+  const tab = await connectIn(page, cluster);
+  const texts = numbered('note', 30);
+  const held = [] as (() => void)[];
   await tab.execute({ Join: 'bea' });
   await page.route('**/submit-batch', (route) => route.fulfill({ status: 429 }));
   await page.route('**/submit', async (route) => {
@@ -95,7 +95,8 @@ test('if batches are refused, commands keep their order if they arrive in revers
 });
 
 test('thirty waiting commands share one HTTP request, and settle in order', async () => {
-  const [client, texts] = [await join('lee'), numbered('note', 30)];
+  const client = await join('lee');
+  const texts = numbered('note', 30);
   const settled: number[] = [];
   client.onSettled(({ id }) => settled.push(id));
   const batches: { results: { outcome?: string }[] }[] = [];
@@ -114,7 +115,8 @@ test('thirty waiting commands share one HTTP request, and settle in order', asyn
 });
 
 test('a batch reports a bad signature beside the other results, and swapped receipts do not count', async () => {
-  const [client, real] = [await join('jo'), fetch];
+  const client = await join('jo');
+  const real = fetch;
   const errors: unknown[] = [];
   const gateway: typeof fetch = async (url, init) => {
     if (!String(url).endsWith('/submit-batch')) {
@@ -135,7 +137,8 @@ test('a batch reports a bad signature beside the other results, and swapped rece
 test('a command that a crash has lost keeps the rest of its batch from ever being executed', async () => {
   const userKey = randomBytes(32);
   const crashing = await join('ida', { userKey }, 'crashing');
-  const [real, lost] = [fetch, Buffer.from('lost').toString('hex')];
+  const real = fetch;
+  const lost = Buffer.from('lost').toString('hex');
   const committed = async () =>
     ((await (await real(`${cluster.url(0)}/status`)).json()) as { replicas: [{ committed: number }] }).replicas[0].committed;
   const gateway: typeof fetch = async (url, init) => (String(init?.body).includes(lost) ? Response.error() : real(url, init));
@@ -151,7 +154,8 @@ test('a command that a crash has lost keeps the rest of its batch from ever bein
 
 // R10
 test('queryLatest sees another user’s command, and needs new status statements as proof', async () => {
-  const [reader, writer] = [await join('cy'), await join('dee')];
+  const reader = await join('cy');
+  const writer = await join('dee');
   await write(writer, 'cy', ['hello']);
   const responses = await Promise.all([reader.queryLatest('dee'), reader.queryLatest('cy')]);
   expect(responses.map(textsIn)).toEqual([['hello'], []]);
@@ -202,7 +206,8 @@ test('an idle client reports that it is offline, and delivers a command once it 
 
 /** Watches a new user's notes, and returns the texts of each response once there is a first. */
 async function watchNotes(name: string) {
-  const [client, shown] = [await join(name, { checkMs: 2_000 }), [] as string[][]];
+  const client = await join(name, { checkMs: 2_000 });
+  const shown = [] as string[][];
   await write(client, name, ['one']);
   client.watch(name, (response) => shown.push(textsIn(response)));
   await expect.poll(() => shown).toEqual([['one']]);
@@ -212,7 +217,8 @@ async function watchNotes(name: string) {
 test('new signatures alone confirm a response, but neither replayed ones nor those on another response do', async () => {
   const real = fetch;
   const routes: string[] = [];
-  let [recorded, isReplaying] = [new ArrayBuffer(0), false];
+  let recorded = new ArrayBuffer(0);
+  let isReplaying = false;
   const gateway: typeof fetch = async (url, init) => {
     const route = String(url).split('/').at(-1) ?? '';
     if (route === 'watch') {
@@ -255,7 +261,8 @@ test('a reopened stream leaves out the known response, and still delivers the ne
   };
   mock.method(globalThis, 'fetch', gateway);
   // With so rare a check, a change can arrive only through the stream.
-  const [client, shown] = [await join('reopened', { checkMs: 3_600_000 }), [] as string[][]];
+  const client = await join('reopened', { checkMs: 3_600_000 });
+  const shown = [] as string[][];
   client.watch('reopened', (response) => shown.push(textsIn(response)));
   await expect.poll(() => shown).toEqual([[]]);
   await write(client, 'reopened', ['one']);

@@ -133,7 +133,8 @@ test('eight tabs share one stream, which outlives the tab that holds it', async 
     );
     return { ...tab, page, shown: async () => textsIn((await shown.jsonValue()).at(-1)) };
   };
-  const [holder, writer] = [await open('nobody'), await open('cy')];
+  const holder = await open('nobody');
+  const writer = await open('cy');
   const tabs = [writer];
   while (tabs.length < 7) {
     tabs.push(await open('cy'));
@@ -149,10 +150,12 @@ test('eight tabs share one stream, which outlives the tab that holds it', async 
 
 test('a user keeps the key and the unsent commands in a new cluster', async ({ page, browser }) => {
   const misled = await browser.newPage();
-  const [before, { key }] = [await connectIn(page, cluster), await connectIn(misled, cluster)];
+  const before = await connectIn(page, cluster);
+  const { key } = await connectIn(misled, cluster);
   await before.execute({ Join: 'dee' });
   await page.route('**/submit*', (route) => route.abort());
-  const [sent, unsent] = [note('dee', 'sent'), note('dee', 'unsent')];
+  const sent = note('dee', 'sent');
+  const unsent = note('dee', 'unsent');
   await Promise.all([page.waitForRequest('**/submit*'), before.start(sent)]);
   await before.start(unsent);
   await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2);
@@ -194,7 +197,8 @@ test('a user keeps the key when the page pins a later committee, even offline', 
     const { key } = await connectIn(page, growing);
     const { config_digest: pin } = await (await fetch(`${growing.url(0)}/api/v1/cluster`)).json();
     for (const directory of ['config', 'data']) {
-      const [module, committee] = [`${directory}.js`, `net/replica-0/${directory}/committee.toml`];
+      const module = `${directory}.js`;
+      const committee = `net/replica-0/${directory}/committee.toml`;
       await growing.run('generate', 'typescript', '-o', `web/${module}`, '--committee', committee);
       expect((await growing.load<{ cluster: string }>(module)).cluster, committee).toBe(pin);
     }

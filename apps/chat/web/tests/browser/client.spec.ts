@@ -47,7 +47,8 @@ test('in Node, the client outlasts a gateway that lies, stalls and dies', async 
   const server = createServer(faultyGateways(cluster));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   try {
-    const [url, userKey] = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`, randomBytes(32)];
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const userKey = randomBytes(32);
     const scenes = await cluster.load<{ beforeReload: Scene; afterReload: Scene }>('scenes.js');
     await scenes.beforeReload(url, 'node', userKey);
     await scenes.afterReload(url, 'node', userKey);
@@ -89,7 +90,8 @@ async function pry(url: string, question: string, author: string, stranger: stri
 async function keepSecret(own: DistantGateway, strangers: DistantGateway, [cyName, eveName]: [string, string]): Promise<void> {
   const [cy, eve] = await Promise.all([cluster.connect({ gateways: [own.url] }), cluster.connect({ gateways: [strangers.url] })]);
   try {
-    const [secret, watched] = ['meet me at the lighthouse', [] as unknown[]];
+    const secret = 'meet me at the lighthouse';
+    const watched = [] as unknown[];
     await Promise.all([cy.execute({ Join: cyName }), eve.execute({ Join: eveName })]);
     eve.watch(cyName, (messages) => watched.push(messages));
     const expire = { Expire: { conversation: [cyName, cyName], time: new Date(), position: 0 } };
@@ -200,7 +202,8 @@ test('the packed archive works outside the checkout, with types and a key from a
 
 test('files stay private, and the client follows a membership change', async () => {
   const files = await ApplicationCluster.start('examples/private_files', ...ALONE);
-  const [owner, stranger] = [await files.connect(), await files.connect()];
+  const owner = await files.connect();
+  const stranger = await files.connect();
   try {
     const { describeBlob } = await files.load<typeof Package>('outvote-client.js');
     const store = async (bytes: Uint8Array<ArrayBuffer>) => {
@@ -232,7 +235,8 @@ test('the tutorial’s page chats live, lets a message disappear, and outlives i
     await page.getByRole('button', { name: button }).click();
     await expect(page.locator('#status')).toHaveText(status);
   };
-  const [ada, ben] = [await context.newPage(), await context.newPage()];
+  const ada = await context.newPage();
+  const ben = await context.newPage();
   for (const [id, page, user, other] of [
     [0, ada, 'ada', 'ben'],
     [1, ben, 'ben', 'ada'],

@@ -271,7 +271,8 @@ for (const [what, signal] of [
     const demo = await Demo.start();
     try {
       const leader = await demo.leader();
-      const [orphan, friend] = [await (await browser.newContext()).newPage(), await (await browser.newContext()).newPage()];
+      const orphan = await (await browser.newContext()).newPage();
+      const friend = await (await browser.newContext()).newPage();
       await openPage(orphan, demo.url(leader.id));
       await register(orphan, 'orphan');
       await openPage(friend, demo.url((leader.id + 1) % 4));

@@ -195,7 +195,8 @@ test('typing @ suggests a name, and the mentioned user is notified', async ({ pa
 test('a picture is seen by all in a smaller size; a file is saved', async ({ page }) => {
   const png = await page.evaluate(async () => {
     const canvas = document.createElement('canvas');
-    [canvas.width, canvas.height] = [2_400, 1_200];
+    canvas.width = 2_400;
+    canvas.height = 1_200;
     const drawing = canvas.getContext('2d');
     for (let at = 0; drawing !== null && at < 400; at += 1) {
       drawing.fillStyle = `hsl(${at} 60% 60%)`;
@@ -318,7 +319,8 @@ test('a room is saved as a folder, with its files and a receipt for each message
 });
 
 test('an old quote, a date and the beginning open directly, with later edits and reactions', async ({ page }) => {
-  const [count, key] = [6_000, 'ab'.repeat(32)];
+  const count = 6_000;
+  const key = 'ab'.repeat(32);
   const contents = new Map([
     [2_000, encodeContent({ kind: 'edit', index: 1_000, text: 'the aardvark sleeps' })],
     [4_000, encodeContent({ kind: 'reaction', index: 1_000, symbol: '👍', isOn: true })],
@@ -327,7 +329,8 @@ test('an old quote, a date and the beginning open directly, with later edits and
   await page.goto('about:blank');
   await other.close();
   for (let index = 0; index < count; index += 1) {
-    const [content, timeUs] = [contents.get(index), 1_000n * BigInt(new Date(2020, 0, index < 3_000 ? 1 : 3).getTime())];
+    const content = contents.get(index);
+    const timeUs = 1_000n * BigInt(new Date(2020, 0, index < 3_000 ? 1 : 3).getTime());
     const message = { index, sequence: index + 1, room: 'lobby', author: 'eve', key, text: `line ${index}`, receipt: '', timeUs };
     gateways.chat.messages.push({ ...message, ...(content && { content: toHex(content) }) });
   }

@@ -68,8 +68,10 @@ const stored = (page: Page) =>
 
 test('all replicas together cannot forge a link', async ({ person, demo }) => {
   test.slow();
-  const [old, added] = [await person(0, 'Linda'), await person(1, 'Lars')];
-  const [toOld, toNew] = [await LyingReplicas.inFrontOf(demo, old), await LyingReplicas.inFrontOf(demo, added)];
+  const old = await person(0, 'Linda');
+  const added = await person(1, 'Lars');
+  const toOld = await LyingReplicas.inFrontOf(demo, old);
+  const toNew = await LyingReplicas.inFrontOf(demo, added);
   const answer = async (code: string) => {
     await added.goto(`${demo.url(1)}/#device=${code}).`);
     await expect(added.getByText('so you may lose that account permanently')).toBeVisible();

@@ -321,7 +321,8 @@ test('the code from joining restores a lost phone’s account, also on other mac
   await press(phone, 'Close');
   await row(phone).click();
   expect(await phone.evaluate(() => JSON.stringify([localStorage, sessionStorage]))).not.toContain(code);
-  const [context, address] = [phone.context(), phone.url()];
+  const context = phone.context();
+  const address = phone.url();
   await phone.close();
 
   // A recovery that is cut off leaves the code's secret for a day.

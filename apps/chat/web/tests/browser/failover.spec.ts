@@ -134,7 +134,8 @@ test('a phone stays connected when the machine that served its web app dies, and
 });
 
 test('the timeline marks the messages that only the founder’s machine witnessed', async ({ browser }) => {
-  const [cluster, context] = [await PrivateCluster.start(1), await browser.newContext(PHONE)];
+  const cluster = await PrivateCluster.start(1);
+  const context = await browser.newContext(PHONE);
   try {
     const page = await context.newPage();
     await openPage(page, cluster.links[0] ?? '');

@@ -256,7 +256,8 @@ test('while one replica delays the startup, each request is sent once to each re
 
 // Faults: F-K03
 test('two tabs share one key and never one nonce', async ({ context }) => {
-  const [one, two] = [await context.newPage(), await context.newPage()];
+  const one = await context.newPage();
+  const two = await context.newPage();
   await openPage(one, gateways.url(0));
   await gateways.register(one, 'ada');
   await openPage(two, gateways.url(0));
@@ -306,7 +307,8 @@ test('eight tabs all receive new messages, also after the tab that held the stre
 
 /** Two tabs of one person, in one room. */
 async function twoTabs(context: BrowserContext): Promise<[Page, Page]> {
-  const [one, two] = [await context.newPage(), await context.newPage()];
+  const one = await context.newPage();
+  const two = await context.newPage();
   await openPage(one, gateways.url(0));
   await gateways.register(one, 'ada');
   await openPage(two, gateways.url(0));

@@ -213,7 +213,8 @@ test('the database is shared with open tabs of released versions, and of version
           ['sessions', 'outbox'].forEach((name) => request.result.createObjectStore(name));
         };
         return new Promise<IDBDatabase>((resolve, reject) => {
-          [request.onsuccess, request.onerror] = [() => resolve(request.result), () => reject(request.error)];
+          request.onsuccess = () => resolve(request.result);
+          request.onerror = () => reject(request.error);
         });
       },
       [key, cluster] as const,

@@ -138,7 +138,8 @@ test('an application keeps its accounts and backed-up messages from its first se
 
   await serve();
   await server.run(GENERATE);
-  const [ada, ben] = [await openDevice(browser), await openDevice(browser)];
+  const ada = await openDevice(browser);
+  const ben = await openDevice(browser);
   const confirmed = ada.waitForResponse((response) => response.url().endsWith('/confirm') && response.ok());
   await test.step('run embedded in axum', async () => {
     await submit(ada, 'Join', 'ada');

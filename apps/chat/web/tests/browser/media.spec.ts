@@ -150,7 +150,8 @@ async function voice({ site, mira, noor }: World): Promise<void> {
   await look(mira, 'voice-blocked');
   await mira.context().grantPermissions(['microphone']);
   const tracks = await mira.evaluateHandle(() => {
-    const [tracks, open] = [[] as MediaStreamTrack[], navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices)];
+    const tracks = [] as MediaStreamTrack[];
+    const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
     navigator.mediaDevices.getUserMedia = (options) =>
       open(options).then((stream) => (tracks.push(...stream.getTracks()), stream));
     return tracks;
@@ -237,7 +238,8 @@ async function unsafeFiles({ mira, noor }: World): Promise<void> {
   const script = Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>');
   const types = { 'page.html': 'text/html', 'drawing.svg': 'image/svg+xml', 'disguised.bin': 'video/x+xml' };
   const created = await noor.evaluateHandle(() => {
-    const [types, create] = [[] as string[], URL.createObjectURL];
+    const types = [] as string[];
+    const create = URL.createObjectURL;
     URL.createObjectURL = (blob) => (types.push((blob as Blob).type), create(blob));
     return types;
   });
@@ -384,7 +386,8 @@ async function interruptedPreparation({ noor }: World): Promise<void> {
     await attach(noor, name, 'text/plain', Buffer.from('slow'));
     await expect(noor.getByText('ready to be sent')).toBeVisible();
     const reading = await noor.evaluateHandle(() => {
-      const [read, waiting] = [Blob.prototype.arrayBuffer, [] as (() => void)[]];
+      const read = Blob.prototype.arrayBuffer;
+      const waiting = [] as (() => void)[];
       Blob.prototype.arrayBuffer = function () {
         return new Promise((resolve) => waiting.push(() => resolve(read.call(this))));
       };

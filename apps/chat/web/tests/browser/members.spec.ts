@@ -86,12 +86,10 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     await register(page, name);
     return page;
   };
-  const [mira, jonas, tove, sam] = [
-    await owner(0, 'Mira'),
-    await owner(1, 'Jonas'),
-    await owner(2, 'Tove'),
-    await owner(3, 'Sam'),
-  ];
+  const mira = await owner(0, 'Mira');
+  const jonas = await owner(1, 'Jonas');
+  const tove = await owner(2, 'Tove');
+  const sam = await owner(3, 'Sam');
   expect(await refusalOf(sam, cluster.url(3), 3)).toBe('change-refused');
   expect(await refusalOf(sam, cluster.url(3), 3, 600_000)).toBe('outdated');
   expect(await refusalOf(sam, cluster.url(0), 0)).toBe('not-the-owner');
@@ -99,7 +97,8 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
   await composer(jonas).fill('half a sentence');
   await jonas.evaluate(() => Reflect.set(window, 'isSameVisit', true));
 
-  const [home, port] = [join(cluster.folder, 'noor'), await freePorts()];
+  const home = join(cluster.folder, 'noor');
+  const port = await freePorts();
   const where = ['--address', `127.0.0.1:${port + 100}`, '--http', `127.0.0.1:${port}`];
   const part = await cluster.run('init', '--home', home, '--name', 'Noor', ...where);
   await copyFile(await savedDespiteLies(mira), join(home, 'config/committee.toml'));

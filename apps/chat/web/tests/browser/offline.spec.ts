@@ -55,7 +55,8 @@ async function restart({ phone, icon }: World): Promise<Page> {
 }
 
 async function firstVisit(world: World): Promise<void> {
-  const [page, { noor }] = [await restart(world), world];
+  const page = await restart(world);
+  const { noor } = world;
   await expectStored(page);
   await setOffline(world, true);
   await page.reload();

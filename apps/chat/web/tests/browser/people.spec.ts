@@ -39,7 +39,9 @@ async function expectDialog(page: Page, name: string): Promise<void> {
 }
 
 test('users report, block, mute and leave, each after a confirmation that says who will know', async ({ person }) => {
-  const [kim, noor, ola] = [await person(0, 'Kim'), await person(1, 'Noor'), await person(2, 'Ola')];
+  const kim = await person(0, 'Kim');
+  const noor = await person(1, 'Noor');
+  const ola = await person(2, 'Ola');
   await createRoom(kim, 'Garden');
   await post(kim, 'Buy my old bikes');
   for (const page of [noor, ola]) {
@@ -168,7 +170,8 @@ test('a guest on a phone sees the inviter and the room’s new name, swipes to r
 });
 
 test('a draft stays in its room through an invitation, a reload and a removal', async ({ person }) => {
-  const [host, guest] = [await person(0, 'Ruth'), await person(1, 'Ben')];
+  const host = await person(0, 'Ruth');
+  const guest = await person(1, 'Ben');
   await host.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   await createRoom(host, 'Family', 'invite-only');
   await copyBy(host.getByRole('button', { name: 'Copy the invitation' }));

@@ -178,7 +178,8 @@ test('another site can neither read from a replica, nor listen to it, nor make i
         const form = document.createElement('form');
         Object.assign(form, { action: `${url}/api/v1/traitor`, method: 'post', enctype, target: frame.name });
         const field = document.createElement('input');
-        [field.name, field.value] = ['{"replica":0,"behaviour":"mute","x":"', '"}'];
+        field.name = '{"replica":0,"behaviour":"mute","x":"';
+        field.value = '"}';
         form.append(field);
         document.body.append(frame, form);
         frame.onload = resolve;

@@ -51,7 +51,8 @@ function lie(proxies: Proxies, filter: Filter): void {
  * replica last if it was late once, and the liar would then have no turn to lie.
  */
 function lieFirst(proxies: Proxies, filter: Filter): void {
-  const [answered, events] = [new Set<string>(), new EventEmitter()];
+  const answered = new Set<string>();
+  const events = new EventEmitter();
   proxies.filter = async (passing) => {
     const query = passing.url.pathname.endsWith('/answers') ? passing.url.searchParams.get('question') : null;
     if (query !== null && passing.replica === 0) {

@@ -36,7 +36,8 @@ async function subscribe(chat: HttpsChat, service: PushService): Promise<World> 
     (name: string) =>
     (...words: string[]) =>
       cluster.run('chat', ...words, '--home', join(cluster.folder, name));
-  const [noor, kim] = [as('noor'), as('kim')];
+  const noor = as('noor');
+  const kim = as('kim');
   await cluster.run('join', cluster.links[2] ?? '', '--as', 'Noor', '--home', join(cluster.folder, 'noor'));
   await cluster.run('join', cluster.links[3] ?? '', '--as', 'Kim', '--home', join(cluster.folder, 'kim'));
   await chat.serveHttps(0, 'Ada');
@@ -158,7 +159,9 @@ async function lies({ device, noor }: World): Promise<void> {
   const clock = await worker.evaluateHandle(() => Date.now);
   // With a stopped clock, the worker repeats its signed queries, so old responses fit them.
   const replayed = await worker.evaluateHandle((liar) => {
-    const [nowMs, recorded, replayed] = [Date.now() + 60_000, new Map<string, Response>(), [] as string[]];
+    const nowMs = Date.now() + 60_000;
+    const recorded = new Map<string, Response>();
+    const replayed = [] as string[];
     Date.now = () => nowMs;
     (globalThis as unknown as Scope).intercept = async (url, ask) => {
       const [, query] = url.startsWith(liar) ? (/question=(09\w+)/.exec(url) ?? []) : [];
@@ -262,7 +265,8 @@ async function preferences(world: World): Promise<void> {
 
 /** Has the push service refuse a push from each replica. */
 async function failPushes({ service, noor }: World, status: number, endpoint: string): Promise<void> {
-  [service.status, service.received.length] = [status, 0];
+  service.status = status;
+  service.received.length = 0;
   await noor('send', 'Climbing', `answered with ${status}`);
   await expect.poll(() => service.received.filter(({ path }) => endpoint.endsWith(path)).length).toBeGreaterThanOrEqual(4);
 }

@@ -163,7 +163,8 @@ test('a room that stays open for weeks keeps the newest messages, and loads olde
 });
 
 test('messages load despite many edits and reactions, before and while the web app is open', async ({ page }) => {
-  const [said, done] = [300, 600];
+  const said = 300;
+  const done = 600;
   const react = toHex(encodeContent({ kind: 'reaction', index: said - 1, symbol: '👍', isOn: true }));
   const entry = (index: number): Shown => {
     const content = index < said ? {} : { content: react };

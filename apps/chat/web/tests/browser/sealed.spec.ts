@@ -161,7 +161,8 @@ test('messages written offline are sent once and in order, and a removed member 
   await expect(lines(eve).first()).toContainText('Messages from before you joined are hidden.');
 
   // The first is sealed while Eve is in the room, and gets no further.
-  const [lost, left] = [[] as string[], [] as string[]];
+  const lost = [] as string[];
+  const left = [] as string[];
   let isInTunnel = true;
   await ben.context().route(/submit|unconfirmed$/, (route) => {
     const line = lineIn(route.request());
@@ -209,8 +210,10 @@ test('an owner encrypts an existing room; when all replicas add a reader, its me
   person,
   demo,
 }) => {
-  const [kim, ola] = [await person(0, 'Kim'), await person(1, 'Ola')];
-  const [old, spy] = [await Client.register(demo.url(0), 'Old'), await Client.register(demo.url(0), 'Spy')];
+  const kim = await person(0, 'Kim');
+  const ola = await person(1, 'Ola');
+  const old = await Client.register(demo.url(0), 'Old');
+  const spy = await Client.register(demo.url(0), 'Spy');
   await old.act({ kind: 'create-room', room: 'Book club', access: 'invite-only' });
   await old.handOver('Book club', 'Kim');
   await old.handOver('Book club', 'Ola');

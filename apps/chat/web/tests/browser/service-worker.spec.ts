@@ -47,26 +47,30 @@ async function check(page: Page, site: Site): Promise<void> {
     expect((await page.reload())?.status()).toBe(403);
   });
   await test.step('the stored headers follow the server', async () => {
-    [site.failure, site.header] = [null, 'second'];
+    site.failure = null;
+    site.header = 'second';
     await reload(page);
     await store(page);
     const stored = () => page.evaluate(async () => (await caches.match('./'))?.headers.get('x-members'));
     await expect.poll(stored).toBe('second');
   });
   await test.step('an interrupted update leaves the previous version working, and is resumed', async () => {
-    [site.version, site.damaged] = ['two', 'manifest.json'];
+    site.version = 'two';
+    site.damaged = 'manifest.json';
     expect(await reload(page)).toBe('two');
     await update(page);
     site.failure = 502;
     expect(await reload(page)).toBe('one');
-    [site.failure, site.damaged] = [null, ''];
+    site.failure = null;
+    site.damaged = '';
     await store(page);
     await expect.poll(() => storedBuilds(page)).toEqual(['one', 'two']);
     site.failure = 502;
     expect(await reload(page)).toBe('two');
   });
   await test.step('only the previous version is kept', async () => {
-    [site.failure, site.version] = [null, 'three'];
+    site.failure = null;
+    site.version = 'three';
     await update(page);
     expect(await storedBuilds(page)).toEqual(['two', 'three']);
   });

@@ -12,10 +12,8 @@ import { recording, SCENES } from '../support/traces.ts';
 
 test.use({ reducedMotion: 'no-preference' });
 
-const [DESK, PHONE] = [
-  { width: 1440, height: 900 },
-  { width: 390, height: 664 },
-];
+const DESK = { width: 1440, height: 900 };
+const PHONE = { width: 390, height: 664 };
 
 const stage = (page: Page) => page.getByRole('region', { name: 'What the machines tell each other' });
 const says = (page: Page) => page.locator('.narrator .current');

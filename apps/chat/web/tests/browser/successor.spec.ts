@@ -27,7 +27,8 @@ test('the user is asked before following each successor, and keeps the name, the
   test.slow();
   const demo = await Demo.start();
   const press = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
-  const [backup, home] = [`${demo.home}.backup`, `${demo.home}.successor`];
+  const backup = `${demo.home}.backup`;
+  const home = `${demo.home}.successor`;
   const asBen = (link: string, ...more: string[]) => demo.run('join', link, ...more, '--home', `${demo.home}/ben`);
   const open = async (room: string) => {
     await page.locator('.room-row', { hasText: room }).click();

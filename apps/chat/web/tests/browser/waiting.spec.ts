@@ -53,7 +53,8 @@ test('a waiting message is cancelled, withdrawn or given up, and the app says wh
     return page;
   };
   await ada('register', 'Ada');
-  const [mia, noor] = [await join(0, 'Mia'), await join(1, 'Noor')];
+  const mia = await join(0, 'Mia');
+  const noor = await join(1, 'Noor');
 
   await test.step('a message that is only on this device is cancelled', async () => {
     await mia.context().setOffline(true);
@@ -148,7 +149,8 @@ test('a waiting message is announced once, is quoted, and keeps its place in a r
   };
   const signalSleepers = (signal: NodeJS.Signals) => [2, 3].forEach((id) => cluster.signal(id, signal));
   await ada('register', 'Ada');
-  const [mia, noor] = [await join(0, 'Mia'), await join(1, 'Noor')];
+  const mia = await join(0, 'Mia');
+  const noor = await join(1, 'Noor');
   const notifications = await noteNotifications(noor);
   await noor.reload();
   await expect(texts(noor)).toHaveText(['I am Mia', 'I am Noor']);

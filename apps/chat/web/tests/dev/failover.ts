@@ -17,7 +17,9 @@ import type { PrivateCluster } from '../support/private.ts';
 const SIGNALS = ['SIGKILL', 'SIGSTOP'] as const;
 type Signal = (typeof SIGNALS)[number];
 /** The replica IDs. Ada's replica is the one that fails. */
-const [ADAS, CYS, BENS] = [1, 2, 3];
+const ADAS = 1;
+const CYS = 2;
+const BENS = 3;
 const ROOM = 'Family';
 /** Lets the web apps become idle, because a query in progress would find new messages early. */
 const SETTLE_MS = 5_000;
@@ -70,7 +72,8 @@ async function measure(signal: Signal, role: 'leader' | 'follower'): Promise<num
     await run('create', ROOM);
     const [link = ''] = (await run('invite', ROOM)).split('\n');
     const { hash } = new URL(link);
-    const [mira, ola] = [await join(chat, `${ADA}/${hash}`, 'Mira'), await join(chat, `${BEN}/${hash}`, 'Ola')];
+    const mira = await join(chat, `${ADA}/${hash}`, 'Mira');
+    const ola = await join(chat, `${BEN}/${hash}`, 'Ola');
     // Pia only reads, because a web app that sends also learns of new messages from the response.
     const pia = await join(chat, `${ADA}/${hash}`, 'Pia');
     await composer(mira).fill('from Mira');

@@ -57,7 +57,8 @@ async function connect(): Promise<[Browser, Page]> {
 async function measure(name: string, browser: Browser, start: () => Promise<void>): Promise<void> {
   const { processInfo } = await (await browser.newBrowserCDPSession()).send('SystemInfo.getProcessInfo');
   const total = () => processInfo.reduce((sum, { id }) => sum + memoryOf(id), 0);
-  const [before, startMs] = [total(), performance.now()];
+  const before = total();
+  const startMs = performance.now();
   assert.ok(before > 0, 'the browser’s memory could not be read');
   let peak = before;
   const sampler = setInterval(() => (peak = Math.max(peak, total())), 50).unref();

@@ -13,7 +13,8 @@ import { register } from '../support/page.ts';
 
 const MESSAGES = 100_000;
 const SECONDS = 5;
-const [WAY_UP, WAY_DOWN] = [16_000, -30_000];
+const WAY_UP = 16_000;
+const WAY_DOWN = -30_000;
 const SIZE = { width: 1440, height: 900 };
 /** A frame that is shown so late was missed by who looks. */
 const LATE_MS = 1.5 * (1_000 / 60);
@@ -45,7 +46,8 @@ function workMs(events: readonly TraceEvent[]): number[] {
   const begun = events.filter(({ name }) => name === 'BeginMainThreadFrame').sort((a, b) => a.ts - b.ts);
   const own = events.filter(({ name, pid, tid }) => WORK.includes(name) && pid === begun[0]?.pid && tid === begun[0].tid);
   const frames = begun.map(() => 0);
-  let [at, end] = [-1, 0];
+  let at = -1;
+  let end = 0;
   for (const { ts, dur = 0, tdur = dur } of own.sort((a, b) => a.ts - b.ts || (b.dur ?? 0) - (a.dur ?? 0))) {
     while ((begun[at + 1]?.ts ?? Infinity) <= ts) {
       at += 1;

@@ -59,7 +59,8 @@ async function fill(demo: Demo, page: Page): Promise<void> {
 async function openFresh(page: Page, label?: string): Promise<void> {
   await openRoom(page, 'lobby');
   await page.reload();
-  const [row, newest] = [page.locator('.room-row', { hasText: ROOM }), lines(page, `message ${MESSAGES - 1} `)];
+  const row = page.locator('.room-row', { hasText: ROOM });
+  const newest = lines(page, `message ${MESSAGES - 1} `);
   await (label === undefined ? row.click().then(() => appears(newest)) : time(label, row, newest));
 }
 

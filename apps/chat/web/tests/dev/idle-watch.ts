@@ -44,7 +44,8 @@ async function measure(name: string): Promise<void> {
   proxies.forEach(({ traffic }) => Object.assign(traffic, { sent: '', received: '' }));
   await sleep(MEASURED_MS);
   const text = proxies.map(({ traffic }) => traffic.sent + traffic.received).join('');
-  const [bytes, requests] = [text.length, text.split(' /api/v1/').length - 1];
+  const bytes = text.length;
+  const requests = text.split(' /api/v1/').length - 1;
   console.log(`${requests} requests and ${bytes} bytes, or ${((bytes * DAY_MS) / MEASURED_MS / 1e6).toFixed(1)} MB a day`);
   proxies.forEach((proxy) => proxy.close());
 }

@@ -10,7 +10,8 @@ import { Demo } from '../support/demo.ts';
 import { createRoom, lines, openPage, post, register } from '../support/page.ts';
 
 const ROUNDS = 15;
-const [FEW, MANY] = [300, 20_000];
+const FEW = 300;
+const MANY = 20_000;
 const ROOM = 'annals';
 
 type Watched = { openedMs: number; longestMs: number };

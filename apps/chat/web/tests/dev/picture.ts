@@ -19,7 +19,8 @@ async function join(replica: number, name: string): Promise<Page> {
 }
 
 try {
-  const [mira, jonas] = [await join(0, 'Mira'), await join(1, 'Jonas')];
+  const mira = await join(0, 'Mira');
+  const jonas = await join(1, 'Jonas');
   const press = (name: string | RegExp) => mira.getByRole('button', { name }).first().click();
   await post(jonas, 'Dinner on Friday?');
   await post(mira, 'Yes! Pizza or sushi?');

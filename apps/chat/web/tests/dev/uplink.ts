@@ -21,7 +21,8 @@ import { Uplink } from '../support/uplink.ts';
 
 const CASES = ['http', 'https', 'failover'];
 /** The replica IDs. Replica 0 leads. */
-const [ADAS, BENS] = [1, 3];
+const ADAS = 1;
+const BENS = 3;
 const IDLE_MESSAGES = 100;
 const TIMEOUT_MS = 120_000;
 
@@ -33,7 +34,9 @@ const { values, positionals } = parseArgs({
     mib: { type: 'string', default: '30' },
   },
 });
-const [mbit, roundTripMs, fileBytes] = [Number(values.mbit), Number(values['round-trip']), Number(values.mib) * 2 ** 20];
+const mbit = Number(values.mbit);
+const roundTripMs = Number(values['round-trip']);
+const fileBytes = Number(values.mib) * 2 ** 20;
 if (!(mbit > 0 && roundTripMs >= 0 && fileBytes > 0) || positionals.some((name) => !CASES.includes(name))) {
   throw new Error(`usage: npm run uplink -- [${CASES.join('] [')}] [--mbit N] [--round-trip MS] [--mib N]`);
 }
@@ -131,10 +134,12 @@ async function measure(page: Page, cluster: PrivateCluster, uplink: Uplink): Pro
   const view = await viewOf(cluster);
   await sendFile(page, cluster, 'large.bin', fileBytes);
   await page.waitForFunction(() => document.querySelector('li[data-state]')?.textContent.includes('Uploading'));
-  const [startMs, startBytes] = [performance.now(), uplink.sentBytes];
+  const startMs = performance.now();
+  const startBytes = uplink.sentBytes;
   const times = await composer(page).evaluate(timeMessages, 'while uploading' as const);
   await lines(page, 'large.bin').waitFor();
-  const [seconds, traffic] = [(performance.now() - startMs) / 1_000, uplink.sentBytes - startBytes];
+  const seconds = (performance.now() - startMs) / 1_000;
+  const traffic = uplink.sentBytes - startBytes;
   assert.ok(traffic > 0.9 * fileBytes, 'the file has bypassed the uplink');
   const share = (bytes: number) => `${((bytes * 8) / seconds / mbit / 10_000).toFixed(0)} %`;
   console.log(`  Uploading: ${percentiles(times)}`);
@@ -146,7 +151,8 @@ async function measure(page: Page, cluster: PrivateCluster, uplink: Uplink): Pro
 
 for (const name of positionals.length > 0 ? positionals : CASES) {
   console.log(`${name}: ${values.mib} MiB at ${mbit} Mbit/s, with a round-trip time of ${roundTripMs} ms`);
-  const [chat, uplink] = [await HttpsChat.start(launchOptionsFor(headlessShell)), new Uplink(mbit, roundTripMs)];
+  const chat = await HttpsChat.start(launchOptionsFor(headlessShell));
+  const uplink = new Uplink(mbit, roundTripMs);
   let browser: Browser | undefined;
   try {
     await chat.browser.close();

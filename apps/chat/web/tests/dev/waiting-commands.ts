@@ -27,13 +27,15 @@ async function time(client: Package.Client, commands: unknown[]): Promise<number
 
 async function measure(label: string, user: string, execute: (commands: unknown[]) => Promise<number>): Promise<void> {
   await execute([{ Join: user }]);
-  const [ones, thirties] = [[] as number[], [] as number[]];
+  const ones = [] as number[];
+  const thirties = [] as number[];
   while (ones.length < WARM_UP_ROUNDS + ROUNDS) {
     ones.push(await execute([note(user, 'alone')]));
     thirties.push(await execute(Array.from({ length: 30 }, (_, at) => note(user, `note ${at}`))));
   }
   const median = (times: number[]) => Math.round(times.slice(WARM_UP_ROUNDS).sort((a, b) => a - b)[ROUNDS >> 1] ?? NaN);
-  const [one, thirty] = [median(ones), median(thirties)];
+  const one = median(ones);
+  const thirty = median(thirties);
   console.log(`| ${label} | ${one} ms | ${thirty} ms | ${(thirty / one).toFixed(1)} |`);
 }
 

@@ -79,7 +79,8 @@ export class LyingReplicas {
 
   /** From now on every replica changes its responses in this way. It replaces the previous lie. */
   lie(lie: Lie): void {
-    [this.#lie, this.#altered] = [lie, 0];
+    this.#lie = lie;
+    this.#altered = 0;
   }
 
   /** How many responses the present lie has changed. */

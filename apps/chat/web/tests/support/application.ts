@@ -31,7 +31,9 @@ export class ApplicationCluster {
   readonly #replicas = new Map<string, ChildProcess>();
 
   private constructor(folder: string, program: string, port: number) {
-    [this.folder, this.#program, this.#port] = [folder, program, port];
+    this.folder = folder;
+    this.#program = program;
+    this.#port = port;
   }
 
   /** `program` is a path relative to the directory of the `outvote` program. */

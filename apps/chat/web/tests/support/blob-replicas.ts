@@ -27,7 +27,8 @@ export type Lie =
 export const pattern = (length: number) => new Uint8Array(length).map((_, at) => at % 251);
 
 export async function chunksOf(plaintext: Uint8Array, key: string | undefined): Promise<Uint8Array[]> {
-  const [layout, source] = [new BlobLayout(plaintext.length, key), new Blob([plaintext as BlobPart])];
+  const layout = new BlobLayout(plaintext.length, key);
+  const source = new Blob([plaintext as BlobPart]);
   return Promise.all(Array.from({ length: layout.count }, (_, number) => layout.encode(source, number)));
 }
 
@@ -113,7 +114,8 @@ export class BlobReplicas {
 
   /** Returns false if the piece does not continue its chunk. */
   #append(replica: string, id: string, body: Uint8Array): boolean {
-    const [number, offset] = [Buffer.from(body).readUInt32LE(0), Buffer.from(body).readUInt32LE(4)];
+    const number = Buffer.from(body).readUInt32LE(0);
+    const offset = Buffer.from(body).readUInt32LE(4);
     const key = `${replica}/${id}/${number}`;
     const before = offset === 0 ? new Uint8Array() : this.partial.get(key);
     if (before?.length !== offset) {

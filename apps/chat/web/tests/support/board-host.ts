@@ -20,7 +20,9 @@ export class BoardHost {
   #output = { stdout: '', stderr: '' };
 
   constructor(folder: string, port: number) {
-    [this.folder, this.address, this.http] = [folder, `127.0.0.1:${port + 100}`, `127.0.0.1:${port}`];
+    this.folder = folder;
+    this.address = `127.0.0.1:${port + 100}`;
+    this.http = `127.0.0.1:${port}`;
   }
 
   get #options() {

@@ -45,7 +45,8 @@ function genuine(messages) {
 /** Each step uses a new client, which has not yet learnt to avoid the bad gateway. */
 async function survive({ open, send, fail, struck }, user, fault) {
   const [watcher, writer, reader] = await Promise.all([open('bad', 'good'), open('bad', 'good'), open('bad', 'good')]);
-  const [shown, before] = [[], TEXTS.indexOf(`true ${fault}`)];
+  const shown = [];
+  const before = TEXTS.indexOf(`true ${fault}`);
   await fail(fault);
   watcher.watch(
     user,

@@ -23,7 +23,8 @@ export class Client {
   private constructor(url: string, domain: Uint8Array, name: string) {
     const secret = digest(utf8(name));
     this.signer = { publicKey: ed25519.getPublicKey(secret), sign: (bytes) => Promise.resolve(signNatively(bytes, secret)) };
-    [this.#url, this.#domain] = [url, domain];
+    this.#url = url;
+    this.#domain = domain;
   }
 
   /** Takes this name: in a demonstration, or by a link into an open room. */

@@ -6,7 +6,8 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 export type DistantGateway = { url: string; traffic: { sent: string; received: string }; close(): void };
 
 export async function distantGateway(url: string, delayMs: number): Promise<DistantGateway> {
-  const [traffic, sockets] = [{ sent: '', received: '' }, new Set<Socket>()];
+  const traffic = { sent: '', received: '' };
+  const sockets = new Set<Socket>();
   // Timers of the same length fire in order, so the bytes keep their order.
   const forward = (from: Socket, to: Socket, direction: keyof typeof traffic) => {
     sockets.add(from.setNoDelay());

@@ -101,7 +101,8 @@ export class Engines {
 
   /** The browsers keep all their files in `home`. */
   constructor(home: string, proxyPort: number) {
-    [this.#home, this.#proxyPort] = [home, proxyPort];
+    this.#home = home;
+    this.#proxyPort = proxyPort;
   }
 
   /** Starts the named browsers, whose drivers listen on `port` and the next ports. */

@@ -21,7 +21,10 @@ export class HttpsChat {
   readonly ports: Record<Owner, number>;
 
   private constructor(cluster: PrivateCluster, browser: Browser, certificate: Certificate, ports: Record<Owner, number>) {
-    [this.cluster, this.browser, this.certificate, this.ports] = [cluster, browser, certificate, ports];
+    this.cluster = cluster;
+    this.browser = browser;
+    this.certificate = certificate;
+    this.ports = ports;
   }
 
   /** Starts the replicas and the browser. No replica serves HTTPS yet. */
@@ -41,7 +44,8 @@ export class HttpsChat {
   /** Names a replica and restarts it with HTTPS. Returns once all members know its address. */
   async serveHttps(id: number, owner: Owner): Promise<void> {
     const { cluster, certificate } = this;
-    const [file, host] = [join(cluster.home(id), 'config/committee.toml'), `${owner.toLowerCase()}.test`];
+    const file = join(cluster.home(id), 'config/committee.toml');
+    const host = `${owner.toLowerCase()}.test`;
     const parts = (await readFile(file, 'utf8')).split('\n[[member]]\n');
     await writeFile(file, parts.map((part, at) => (at === id + 1 ? `name = "${owner}"\n${part}` : part)).join('\n[[member]]\n'));
     const listener = ['--https', host, '--https-listen', `127.0.0.1:${this.ports[owner]}`];

@@ -13,7 +13,8 @@ export type Certificate = { cert: string; key: string };
 
 /** Creates a self-signed certificate for these host names and for 127.0.0.1. */
 export async function createCertificate(folder: string, hosts: readonly string[]): Promise<Certificate> {
-  const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
+  const cert = join(folder, 'cert.pem');
+  const key = join(folder, 'key.pem');
   await promisify(execFile)('openssl', [
     ...'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN=outvote-test'.split(' '),
     ...['-addext', `subjectAltName=${hosts.map((host) => `DNS:${host},`).join('')}IP:127.0.0.1`],

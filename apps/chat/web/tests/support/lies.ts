@@ -86,7 +86,8 @@ export async function forbid(page: Page, words: RegExp): Promise<() => void> {
  */
 export async function withoutTimeouts(page: Page, prefixes: string[]): Promise<void> {
   await page.addInitScript((exempt) => {
-    const [timeout, request] = [AbortSignal.timeout.bind(AbortSignal), fetch];
+    const timeout = AbortSignal.timeout.bind(AbortSignal);
+    const request = fetch;
     const timeouts = new WeakSet<AbortSignal>();
     AbortSignal.timeout = (ms) => {
       const signal = timeout(ms);

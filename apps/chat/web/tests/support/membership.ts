@@ -6,7 +6,9 @@ import type { PrivateCluster } from './private.ts';
 
 /** Starts a new replica, has the given members approve it, and waits until it is a member. */
 export async function admit(cluster: PrivateCluster, command: string[], members: number[]): Promise<void> {
-  const [home, identity, port] = [join(cluster.folder, 'new'), join(cluster.folder, 'new.json'), await freePorts()];
+  const home = join(cluster.folder, 'new');
+  const identity = join(cluster.folder, 'new.json');
+  const port = await freePorts();
   const addresses = ['--address', `127.0.0.1:${port + 100}`, '--http', `127.0.0.1:${port}`];
   await writeFile(identity, await cluster.run('init', '--home', home, ...addresses, '--output', 'json'));
   await copyFile(join(cluster.home(0), 'config/committee.toml'), join(home, 'config/committee.toml'));

@@ -46,7 +46,8 @@ export class NightGateway {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const [{ method = 'GET', url = '/' }, gone] = [request, new AbortController()];
+    const { method = 'GET', url = '/' } = request;
+    const gone = new AbortController();
     const [route = '', key = ''] = url.split('?')[0]?.split('/').slice(3) ?? [];
     response.on('close', () => gone.abort());
     const body = method === 'POST' ? await text(request) : null;

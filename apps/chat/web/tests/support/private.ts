@@ -25,7 +25,8 @@ export class PrivateCluster {
   readonly #replicas = new Map<string, ChildProcess>();
 
   private constructor(folder: string, port: number, count: number) {
-    [this.folder, this.#port] = [folder, port];
+    this.folder = folder;
+    this.#port = port;
     this.#ids = Array.from({ length: count }, (_, id) => id);
   }
 

@@ -82,7 +82,8 @@ export class Proxies {
   readonly #streams = new Map<ServerResponse, number>();
 
   private constructor(demo: Reachable, port: number) {
-    [this.#demo, this.#port] = [demo, port];
+    this.#demo = demo;
+    this.#port = port;
     this.#servers = ALL.map((id) =>
       createServer((request, response) => {
         this.#serve(id, request, response).catch((error: unknown) =>

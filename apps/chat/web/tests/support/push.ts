@@ -44,7 +44,9 @@ export class PushService {
   }
 
   #decrypt(body: Buffer): string {
-    const [salt, sender, record] = [body.subarray(0, 16), body.subarray(21, 86), body.subarray(86)];
+    const salt = body.subarray(0, 16);
+    const sender = body.subarray(21, 86);
+    const record = body.subarray(86);
     const info = Buffer.concat([Buffer.from('WebPush: info\0'), this.#p256dh, sender]);
     const secret = Buffer.from(hkdfSync('sha256', this.#pair.computeSecret(sender), this.#auth, info, 32));
     const derive = (name: string, bytes: number) =>
@@ -102,7 +104,8 @@ export type Scope = {
 /** Runs in the worker, and records what it does. */
 function observe(): void {
   const scope = Object.assign(globalThis as unknown as Scope, { shown: [] as Shown[], requests: [] as string[] });
-  const [show, ask] = [scope.registration.showNotification.bind(scope.registration), fetch];
+  const show = scope.registration.showNotification.bind(scope.registration);
+  const ask = fetch;
   scope.registration.showNotification = async (title, options = {}) => {
     // The system would otherwise remove the notification after a few seconds.
     await show(title, { ...options, requireInteraction: true });
@@ -138,13 +141,15 @@ export class PushWorker {
   readonly #deliver: (data: string) => Promise<unknown>;
 
   private constructor(worker: Worker, deliver: (data: string) => Promise<unknown>) {
-    [this.worker, this.#deliver] = [worker, deliver];
+    this.worker = worker;
+    this.#deliver = deliver;
   }
 
   static async attach(context: BrowserContext, worker: Worker, service: PushService): Promise<PushWorker> {
     await worker.evaluate(stubPushManager, service.subscription);
     await worker.evaluate(observe);
-    const [devtools, { origin }] = [await context.newCDPSession(await context.newPage()), new URL(worker.url())];
+    const devtools = await context.newCDPSession(await context.newPage());
+    const { origin } = new URL(worker.url());
     let registrationId = '';
     devtools.on('ServiceWorker.workerRegistrationUpdated', ({ registrations }) => {
       registrationId ||= registrations.find(({ scopeURL }) => scopeURL === `${origin}/`)?.registrationId ?? '';

@@ -34,7 +34,10 @@ export class Queries {
   readonly #asker: string;
 
   constructor(chat: Chat, version: number, asker: string, changes: Changes) {
-    [this.#chat, this.#version, this.#asker, this.#changes] = [chat, version, asker, changes];
+    this.#chat = chat;
+    this.#version = version;
+    this.#asker = asker;
+    this.#changes = changes;
   }
 
   answer(query: Uint8Array): Answer {
@@ -164,8 +167,11 @@ export class Queries {
   }
 
   #page(writer: Writer, room: string, reader: Reader, write: typeof entry): Writer {
-    const [before, after, limit] = [reader.option(() => reader.u64()), reader.option(() => reader.u64()), reader.u32()];
-    const [from, end] = [after === null || after > 2n ** 63n ? -1 : Number(after), Number(before ?? 2n ** 62n)];
+    const before = reader.option(() => reader.u64());
+    const after = reader.option(() => reader.u64());
+    const limit = reader.u32();
+    const from = after === null || after > 2n ** 63n ? -1 : Number(after);
+    const end = Number(before ?? 2n ** 62n);
     const inRoom = this.#chat.messages.filter((one) => one.room === room);
     const all = this.#changes.messages?.(inRoom) ?? inRoom;
     const inRange = all.filter(({ index }) => index > from && index < end);

@@ -26,7 +26,8 @@ export const test = base.extend<{ demo: Demo; person: Person; tidy: undefined },
   demo: async ({ running }, use, { file }) => {
     if (running.demo === undefined || running.file !== file) {
       await running.demo?.stop();
-      [running.demo, running.file] = [await Demo.start(), file];
+      running.demo = await Demo.start();
+      running.file = file;
     } else {
       await running.demo.mend();
     }

@@ -15,7 +15,8 @@ export function answerBytes(answer: Answer): Uint8Array {
 
 export function signAnswer(cluster: TestCluster, query: Uint8Array, answer: Answer, sequence: number, signers = [0, 1]) {
   const bytes = answerBytes(answer);
-  const [asked, id] = [digest(query), digest(bytes)];
+  const asked = digest(query);
+  const id = digest(bytes);
   const signatures = signers.map((replica) => ({
     ...sign(cluster, Kind.Answer, replica, signedDigest(asked, id, { replica, sequence })),
     sequence,

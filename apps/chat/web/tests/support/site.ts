@@ -12,7 +12,8 @@ import { extname, join } from 'node:path';
 import type { Browser, LaunchOptions } from '@playwright/test';
 import { createCertificate, launchBrowser } from './https.ts';
 
-const [DIST, PATH] = ['../dist', '/family/'];
+const DIST = '../dist';
+const PATH = '/family/';
 export const SITE = `https://chat.test${PATH}`;
 const TYPES: Record<string, string> = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' };
 const integrityOf = (text: string) => `sha256-${createHash('sha256').update(text).digest('base64')}`;
@@ -38,7 +39,8 @@ export class Site {
 
   /** Runs `check` with a new site, and a browser that reaches it at `SITE`. */
   static async run(options: LaunchOptions, check: (site: Site, browser: Browser) => Promise<void>): Promise<void> {
-    const [site, folder] = [new Site(), await mkdtemp(join(tmpdir(), 'outvote-page-'))];
+    const site = new Site();
+    const folder = await mkdtemp(join(tmpdir(), 'outvote-page-'));
     const certificate = await createCertificate(folder, ['chat.test']);
     const tls = { cert: readFileSync(certificate.cert), key: readFileSync(certificate.key) };
     const server = createServer(tls, (request, response) => site.#respond(request, response)).listen(0, '127.0.0.1');

@@ -9,7 +9,8 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 /** How much traffic the queue holds. A sender waits while it is full; nothing is dropped. */
 const QUEUE_MS = 250;
 /** A packet's payload, and its Ethernet, IP and TCP headers. */
-const [PAYLOAD_BYTES, HEADER_BYTES] = [1_448, 66];
+const PAYLOAD_BYTES = 1_448;
+const HEADER_BYTES = 66;
 /** Bytes leave the queue in groups of this size, because timers are coarser than one packet. */
 const GROUP_BYTES = 4 * PAYLOAD_BYTES;
 
@@ -48,7 +49,8 @@ export class Uplink {
   #emptyMs = 0;
 
   constructor(mbit: number, roundTripMs: number) {
-    [this.#bytesPerMs, this.#oneWayMs] = [mbit * 125, roundTripMs / 2];
+    this.#bytesPerMs = mbit * 125;
+    this.#oneWayMs = roundTripMs / 2;
   }
 
   /** Returns a loopback port that leads through the uplink to another loopback port. */

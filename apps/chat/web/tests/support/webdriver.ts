@@ -70,7 +70,8 @@ export async function overMarionette(port: number, capabilities: object): Promis
     await once(socket, 'connect');
     return socket;
   });
-  let [received, lastId] = [Buffer.alloc(0), 0];
+  let received = Buffer.alloc(0);
+  let lastId = 0;
   // A broken connection shows as a command without a reply.
   socket.on('error', () => undefined);
   socket.on('data', (data: Buffer) => {
@@ -116,7 +117,8 @@ export class Session {
   readonly #send: Transport;
 
   constructor(name: string, send: Transport) {
-    [this.name, this.#send] = [name, send];
+    this.name = name;
+    this.#send = send;
   }
 
   /** Runs a function in the page. It cannot use any variable from outside. */

@@ -14,7 +14,8 @@ import { encodeQuery } from '../../src/lib/chat/queries.ts';
 import type { Loose } from 'outvote-client/test-support/cluster';
 
 const text = readFileSync('../vectors/answers.json', 'utf8');
-const [exact, vectors] = [parseJson(text), JSON.parse(text) as Loose];
+const exact = parseJson(text);
+const vectors = JSON.parse(text) as Loose;
 const committee = committeeIn(exact);
 const bytes = (hex: string) => fromHex(hex) ?? assert.fail(hex);
 const vector = (name: string): Loose => vectors['answers'].find((one: Loose) => one['name'] === name);

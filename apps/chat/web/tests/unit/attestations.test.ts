@@ -14,7 +14,8 @@ import { makeCluster, type TestCluster, write } from 'outvote-client/test-suppor
 import { signNatively } from 'outvote-client/test-support/native';
 import { attest, nonceOf, profileOf, signChange } from '../support/signed.ts';
 
-const [cluster, strangers] = [makeCluster('attested'), makeCluster('strangers')];
+const cluster = makeCluster('attested');
+const strangers = makeCluster('strangers');
 const { committee } = cluster;
 const newcomer = strangers.committee.members[0] as Member;
 const SESSION = 'ab'.repeat(32);

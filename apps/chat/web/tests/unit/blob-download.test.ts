@@ -10,7 +10,8 @@ import { mediaResponse } from '../../src/worker/media-response.ts';
 import { BlobReplicas, chunksOf, type Lie, pattern } from '../support/blob-replicas.ts';
 
 const KEY = '09'.repeat(32);
-const [PREVIEW_SIZE, SIZE] = [1_000, 600_000];
+const PREVIEW_SIZE = 1_000;
+const SIZE = 600_000;
 const PLAINTEXT = pattern(PREVIEW_SIZE + SIZE);
 const FILE = Buffer.from(PLAINTEXT.subarray(PREVIEW_SIZE));
 const ENCRYPTED = await chunksOf(PLAINTEXT, KEY);
@@ -66,7 +67,8 @@ test('a wrong manifest is discarded, and wrong bytes from all replicas are never
 });
 
 test('a download waits while the device is offline, and then continues with the same chunk', async (context) => {
-  const [{ replicas, reader }, navigator] = [setUp(), { onLine: true }];
+  const { replicas, reader } = setUp();
+  const navigator = { onLine: true };
   const original = Object.getOwnPropertyDescriptor(globalThis, 'navigator') ?? { value: undefined };
   Object.defineProperty(globalThis, 'navigator', { value: navigator, configurable: true });
   context.after(() => Object.defineProperty(globalThis, 'navigator', original));
@@ -83,7 +85,8 @@ test('a download waits while the device is offline, and then continues with the 
 });
 
 test('a cancelled download stops its request', async () => {
-  const [{ replicas, reader }, controller] = [setUp(), new AbortController()];
+  const { replicas, reader } = setUp();
+  const controller = new AbortController();
   replicas.lies = { 0: 'silent' };
   replicas.onRequest = () => queueMicrotask(() => controller.abort());
   await assert.rejects(reader.download({ signal: controller.signal }), { name: 'AbortError' });

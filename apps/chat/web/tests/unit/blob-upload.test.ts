@@ -32,7 +32,8 @@ const isTemporary = (error: unknown) => !(error instanceof PermanentError);
 
 /** One stored file, and a chat that records the operations that it accepts. */
 async function setUp(file = FILE, timing = {}) {
-  const [replicas, store] = [new BlobReplicas(), new UploadStore('device')];
+  const replicas = new BlobReplicas();
+  const store = new UploadStore('device');
   await store.add('lobby', file, true);
   const chat = { operations: [] as BlobOperation[], blob: 'reserved', reject: {} as Record<string, string> };
   const services: DeliveryServices = {
@@ -85,7 +86,8 @@ async function assertPosted({ replicas, chat }: Awaited<ReturnType<typeof setUp>
 }
 
 test('a file is reserved, uploaded once and posted, even if it is empty', async () => {
-  const [world, empty] = [await setUp(), await setUp({ ...FILE, data: new Blob([]), preview: new Uint8Array() })];
+  const world = await setUp();
+  const empty = await setUp({ ...FILE, data: new Blob([]), preview: new Uint8Array() });
   await Promise.all([world.send(), empty.send()]);
   assert.deepEqual(world.kinds(), ['reserve-blob', 'post-blob']);
   assert.deepEqual(world.uploaded(), ['0 PUT 0', '0 PUT 1', '0 PUT 2']);
@@ -147,7 +149,8 @@ test('no piece is sent before a pending message has ended', async (context) => {
   const world = await setUpWithPieces();
   context.mock.method(Date, 'now', () => 1_000);
   const piecesSent = () => world.replicas.requests.filter((request) => request.endsWith('pieces')).length;
-  let [end, piecesBefore] = [undefined as Promise<unknown> | undefined, NaN];
+  let end = undefined as Promise<unknown> | undefined;
+  let piecesBefore = NaN;
   world.services.pendingMessages = () => [
     { sentAtMs: 1_000, end: (end ??= setImmediate().then(() => (piecesBefore = piecesSent()))) },
   ];
@@ -157,7 +160,8 @@ test('no piece is sent before a pending message has ended', async (context) => {
 });
 
 test('no piece follows a cancellation', async () => {
-  const [{ send, replicas, kinds }, controller] = [await setUpWithPieces(), new AbortController()];
+  const { send, replicas, kinds } = await setUpWithPieces();
+  const controller = new AbortController();
   replicas.onRequest = (request) => request === '0 PUT pieces' && controller.abort();
   await assert.rejects(send(controller.signal), { name: 'AbortError' });
   assert.deepEqual([kinds(), replicas.requests.filter((request) => request.endsWith('pieces')).length], [['reserve-blob'], 1]);
@@ -171,9 +175,11 @@ test('withheld approvals are fetched from the other replicas, without waiting fo
 });
 
 test('approvals of an earlier committee are discarded', async () => {
-  const [replicas, id] = [new BlobReplicas(), '00'.repeat(44)];
+  const replicas = new BlobReplicas();
+  const id = '00'.repeat(44);
   const committee = { ...replicas.cluster.committee };
-  const [approvals, encoded] = [new Approvals(id, committee), [2, 0, 1].map((replica) => replicas.approval(id, replica))];
+  const approvals = new Approvals(id, committee);
+  const encoded = [2, 0, 1].map((replica) => replicas.approval(id, replica));
   await approvals.add(encoded);
   assert.deepEqual(
     approvals.quorum()?.map(({ replica }) => replica),
@@ -235,16 +241,19 @@ test('full quotas, full disks and lost permissions are permanent, and outdated a
     await assert.rejects(send(), new PermanentError(`rejected with ${code}`));
   }
   assert.deepEqual(uploaded(), []);
-  [chat.reject, replicas.lies] = [{}, { 0: 'disk full', 1: 'disk full', 2: 'offline', 3: 'offline' }];
+  chat.reject = {};
+  replicas.lies = { 0: 'disk full', 1: 'disk full', 2: 'offline', 3: 'offline' };
   await assert.rejects(send(), (error) => error instanceof PermanentError && /disks are full/.test(error.message));
-  [chat.reject, replicas.lies] = [{ 'post-blob': 'bad-approvals' }, {}];
+  chat.reject = { 'post-blob': 'bad-approvals' };
+  replicas.lies = {};
   await assert.rejects(send(), isTemporary);
   chat.reject = { 'post-blob': 'not-a-member' };
   await assert.rejects(send(), PermanentError);
 });
 
 test('a cancelled upload is not posted', async () => {
-  const [{ send, replicas, kinds, uploaded }, controller] = [await setUp(), new AbortController()];
+  const { send, replicas, kinds, uploaded } = await setUp();
+  const controller = new AbortController();
   replicas.onRequest = (request) => request === '0 PUT 1' && controller.abort();
   await assert.rejects(send(controller.signal), { name: 'AbortError' });
   assert.deepEqual([kinds(), uploaded()], [['reserve-blob'], ['0 PUT 0', '0 PUT 1']]);

@@ -80,7 +80,9 @@ test('operations, contents and queries have the bytes that the chat reads', () =
   const vectors = read('encoding');
   const bytesOf = (what: string) => list(field(vectors, what)).map((one) => [field(one, 'name'), field(one, 'bytes')]);
   const text = { kind: 'text', text: 'hi', reply: 3, originalTimeUs: null } as const;
-  const [room, two, five] = ['lobby', toHex(key(2)), key(5)];
+  const room = 'lobby';
+  const two = toHex(key(2));
+  const five = key(5);
   const operations: [string, Operation][] = [
     ['OpenDirect', { kind: 'open-direct', person: key(2) }],
     ['HideMessage', { kind: 'hide-message', room, index: 7 }],

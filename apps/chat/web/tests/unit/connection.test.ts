@@ -65,7 +65,8 @@ test('a device that goes offline and returns blames no machine', (context) => {
   const { cluster, hear, during, open } = browser(context);
   cluster.connect(true);
   open();
-  [network.onLine, cluster.isLive] = [false, false];
+  network.onLine = false;
+  cluster.isLive = false;
   hear([]);
   assert.deepEqual(during(60_000), ['All four machines agree', 'You are offline']);
   assert.deepEqual([cluster.isCutOff, cluster.offlineSince(0)], [true, null]);

@@ -53,7 +53,8 @@ const keyOf = (lists: DeviceChain, number: number) =>
 test('K2, K6: the page believes the same lists and encryption keys as the terminal', async () => {
   assert.ok(vectors.chains.length > 40);
   for (const { name, answers, outcome, number, keys, code_uses } of vectors.chains) {
-    let [lists, code] = [new DeviceChain(person), 'ok'];
+    let lists = new DeviceChain(person);
+    let code = 'ok';
     for (const answer of answers) {
       try {
         lists = await lists.extend(told(answer), [cluster]);
@@ -115,7 +116,8 @@ test('codes give the same keys as in the command-line client, and a typing mista
 });
 
 test('the link handshake has the same values as in the command-line client', () => {
-  const [code, expected] = [vectors.offer.code.replaceAll(' ', ''), vectors.offer.handshake];
+  const code = vectors.offer.code.replaceAll(' ', '');
+  const expected = vectors.offer.handshake;
   const link = new Link(code, expected.first_offer);
   const device = { ...expected.second_answer, encryptionKey: bytesOf(expected.second_answer.encryption_key) };
   assert.equal(deadlineWith(link.proof, expected.limit_us), BigInt(expected.first_offer.until_us));
@@ -146,10 +148,12 @@ test('codes survive editors, mail programs and messengers', () => {
 
 test('a revoked device signs no list that the replicas made up', async () => {
   const lists = await listsOf('the code outvotes a thief');
-  const [own, other] = [keyOf(lists, 12), lists.ever.get(person) ?? assert.fail()];
+  const own = keyOf(lists, 12);
+  const other = lists.ever.get(person) ?? assert.fail();
   const ballot = (list: ReturnType<typeof nextList>, author = person) =>
     ({ author, payload: encodeOperation({ kind: 'set-devices', ...list }) }) as SignedOperation;
-  const [fallback, asked] = [nextList(lists, asBefore(lists, own)), nextList(lists, [own, other])];
+  const fallback = nextList(lists, asBefore(lists, own));
+  const asked = nextList(lists, [own, other]);
   assert.notDeepEqual(asked, fallback);
   assert.deepEqual(overrideList(lists, own, [ballot(asked)]), asked);
   const intruder = { key: '07'.repeat(32), encryptionKey: NO_KEY, label: '' };

@@ -26,7 +26,8 @@ const LETTER = { kind: 'post-content', room: 'plans', notify: [], content: conte
 /** The replicas refuse the request with the number 1, and leave all others waiting. */
 function answerTo(request: string): string {
   const body = fromHex(request.slice(0, -128)) as Uint8Array;
-  const [session, payload] = [body.slice(0, 32), body.slice(PAYLOAD_AT)];
+  const session = body.slice(0, 32);
+  const payload = body.slice(PAYLOAD_AT);
   const operation = { session, nonce: 1n, index: 0, request: digest(body), author: session, query: false, payload };
   const receipt = makeReceipt(cluster, { operation, answer: { refused: { code: 'key-outdated', message: '' } } });
   return body[32] === 1 ? `{"outcome":"rejected","receipt":${receipt}}` : '{"outcome":"pending"}';

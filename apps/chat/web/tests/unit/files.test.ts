@@ -63,7 +63,8 @@ test('no picture that is cut off keeps its notes, or is read for ever', () => {
 });
 
 test('a file is known by its bytes', () => {
-  const [avis, film] = [bytes('\0\0\0\x18ftypmsf1\0\0\0\0mif1avis'), bytes('\0\0\0\x14ftypqt  moov\xa9xyz+48.2')];
+  const avis = bytes('\0\0\0\x18ftypmsf1\0\0\0\0mif1avis');
+  const film = bytes('\0\0\0\x14ftypqt  moov\xa9xyz+48.2');
   const kinds = [HEIC, avis, bytes('II*\0'), film, bytes('%PDF')].map(mediaOf);
   assert.deepEqual(kinds, ['image/heic', 'image/avif', 'image/tiff', null, null]);
   assert.deepEqual([avis, HEIC].map(isAnimatedAvif), [true, false]);

@@ -61,7 +61,8 @@ function encryptedRoom(count: number, contentAt = (index: number) => text(`line 
     world.requests += 1;
     await new Promise(setImmediate);
     assert.ok(!world.isOffline);
-    const [found, most] = [stored.slice((after ?? -1) + 1, before), Math.min(limit, pageLimit)];
+    const found = stored.slice((after ?? -1) + 1, before);
+    const most = Math.min(limit, pageLimit);
     return { entries: after === undefined ? found.slice(-most) : found.slice(0, most), nextIndex: stored.length };
   };
   const entries = async (name: string, range: Range) => open(name, await storedEntries(name, range));
@@ -121,7 +122,8 @@ test('an old quote loads with its edits but without the messages in between, and
   hide(2_000);
   await room.refresh();
   const shown = room.items.length;
-  [world.requests, world.decrypted] = [0, 0];
+  world.requests = 0;
+  world.decrypted = 0;
   loadQuoted(source, room, 9_000).cancel();
   await Promise.all([1_000, 1_000, 2_000].map((index) => loadQuoted(source, room, index).done));
   assert.deepEqual([quoted(1_000)?.text, quoted(2_000)?.isDeleted, quoted(9_000)], ['edited', true, undefined]);
@@ -306,13 +308,15 @@ test('a search follows new messages, edits and deletions', async () => {
 test('a search reports missing keys and failures, and catches up afterwards', async () => {
   const { rooms, source, world } = encryptedRoom(5);
   const searching = new Searching(rooms, source, settled);
-  [world.isOffline, world.keysFrom] = [true, 3];
+  world.isOffline = true;
+  world.keysFrom = 3;
   await searching.setQuery('line 1');
   assert.equal(searching.unfinished[0]?.hasFailed, true);
   world.isOffline = false;
   await searching.refresh();
   assert.deepEqual([found(searching), searching.locked, searching.unfinished], [[], 3, []]);
-  [world.keysFrom, world.keyArrivals] = [0, 1];
+  world.keysFrom = 0;
+  world.keyArrivals = 1;
   await searching.refresh();
   assert.deepEqual([found(searching), searching.locked], [['line 1'], 0]);
 });

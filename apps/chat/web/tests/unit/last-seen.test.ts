@@ -5,7 +5,8 @@ import { lastSeen, recordLastSeen } from '../../src/lib/committee/last-seen.ts';
 // H39
 test('the latest block is saved once per second and when the tab closes, and never falls', (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
-  const [written, tab] = [[] as string[], new EventTarget()];
+  const written = [] as string[];
+  const tab = new EventTarget();
   const localStorage = { getItem: () => written.at(-1) ?? null, setItem: (_: string, text: string) => written.push(text) };
   Object.defineProperty(globalThis, 'localStorage', { value: localStorage });
   Object.assign(globalThis, { addEventListener: tab.addEventListener.bind(tab) });

@@ -43,7 +43,9 @@ const signer = {
   publicKey: ed25519.getPublicKey(secret),
   sign: (bytes: Uint8Array) => Promise.resolve(ed25519.sign(bytes, secret)),
 };
-const [alice, bob, mallory] = ['01'.repeat(32), toHex(signer.publicKey), '03'.repeat(32)];
+const alice = '01'.repeat(32);
+const bob = toHex(signer.publicKey);
+const mallory = '03'.repeat(32);
 
 /** Alice's page. Replicas call every room public, and none sealed. */
 function visit(more = {}): EncryptedRooms {
@@ -92,7 +94,9 @@ test('rules that seal hold at the next visit, whatever replicas say then', async
 });
 
 test('K10: no plain line counts behind a sealed one, wherever replicas put the first rotation', async () => {
-  const [name, id, key] = [directRoom(alice, bob), '09'.repeat(32), new Uint8Array(32).fill(8)];
+  const name = directRoom(alice, bob);
+  const id = '09'.repeat(32);
+  const key = new Uint8Array(32).fill(8);
   const hello = new Writer().u8(0).string('hello').bytes();
   const line = toHex(await seal(key, bytesOf(id), signer, hello, new Uint8Array(32)));
   const shown = async (...told: [number, string][]) => {
@@ -159,7 +163,8 @@ test('G78, G81: an entry with a vote tag is a vote or nothing, and a vote from a
 });
 
 test('K4: a page that was just loaded writes under no key that a struck-off device has', async () => {
-  const [id, phone] = ['09'.repeat(32), '04'.repeat(32)];
+  const id = '09'.repeat(32);
+  const phone = '04'.repeat(32);
   const known = new Map<string, unknown>();
   const second = { number: 2, at: () => new Set([bob]) };
   const lists = { known: known.get.bind(known), of: (person: string) => Promise.resolve(known.set(person, second).get(person)) };
@@ -199,7 +204,8 @@ test('K13: a verified name outlasts the visit, and no response overrides it in e
 
 /** Returns the responses for a room whose only rotation was made with this secret key. */
 function foundedBy(founder: Uint8Array, room: string) {
-  const [person, commitment] = [toHex(ed25519.getPublicKey(founder)), '08'.repeat(32)];
+  const person = toHex(ed25519.getPublicKey(founder));
+  const commitment = '08'.repeat(32);
   const rosterEntry = { person, name: person.slice(0, 8), firstKey: 1, list: 0, keys: [person] };
   const id = rotationId({ device: person, room, previous: NO_ID, roster: rosterDigest([rosterEntry], []), commitment });
   const answer = new Writer().u8(155).u32(1).u32(0).u32(0).u32(1);
@@ -216,7 +222,8 @@ test('K3, K13: after a move to a new cluster a room keeps its founder, and names
   const cluster = (number: number) => new Uint8Array(32).fill(number);
   const follow = async (number: number, founder: Uint8Array) => {
     const { rotations, seal } = foundedBy(founder, room);
-    const [source, rooms] = [{ ask: () => Promise.resolve(rotations) }, { reopen: () => undefined }];
+    const source = { ask: () => Promise.resolve(rotations) };
+    const rooms = { reopen: () => undefined };
     const shown = visit({ committee: { cluster: cluster(number) }, key: signer, source, rooms }).room(room);
     await shown.follow(seal);
     return [shown.number, shown.lie];
@@ -249,12 +256,14 @@ test('a slower tab overwrites neither newer rotations nor a newer title', async 
     ...unsealed('plans'),
     rotations: ids.map((id) => ({ id, person: bob, commitment: '', index: 0, timeUs: 0 })),
   });
-  const [fast, slow] = [new Keyring('cluster', alice, 'plans'), new Keyring('cluster', alice, 'plans')];
+  const fast = new Keyring('cluster', alice, 'plans');
+  const slow = new Keyring('cluster', alice, 'plans');
   const accepted = await Promise.all([fast.keep(chain('a', 'b')), slow.keep(chain('a')), slow.keep(chain('a', 'x', 'y'))]);
   assert.deepEqual([accepted, await slow.checked()], [[true, true, false], chain('a', 'b')]);
 
   const title = (number: number) => ({ title: `title ${number}`, sign: '', hue: null, number, index: 0, rotation: 0 });
-  const [one, other] = [visit().marks, visit().marks];
+  const one = visit().marks;
+  const other = visit().marks;
   other.set('plans');
   one.set('plans', { title: title(2), since: 3 });
   other.set('plans', { title: title(1), since: 7 });

@@ -54,7 +54,8 @@ test('an iPhone’s video loses its location, unless a metadata track may record
     const media = box('hdlr', '\0\0\0\0mhlrmeta') + box('minf', box('stbl', formats));
     return video(box('moov', track('vide') + box('trak', box('mdia', media)) + tags));
   };
-  const [orientation, blank] = ['com.apple.quicktime.video-orientation', box('free', '\0'.repeat(LOCATION.length - 8))];
+  const orientation = 'com.apple.quicktime.video-orientation';
+  const blank = box('free', '\0'.repeat(LOCATION.length - 8));
   assert.equal(await letters(await withoutLocation(movie(orientation, LOCATION))), await letters(movie(orientation, blank)));
   for (const key of ['com.apple.quicktime.location.ISO6709', 'com.example.position']) {
     assert.equal(await withoutLocation(movie(key, LOCATION)), null, key);

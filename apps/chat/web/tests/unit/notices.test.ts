@@ -12,10 +12,8 @@ const { NotificationSettings } = await import('../../src/state/notification-sett
 
 const room = (members: number, name = 'attic') => ({ name, direct: null, members, role: 'member' }) as const;
 const direct = { ...room(2, 'letters'), direct: { key: 'sam', name: 'Sam' } };
-const [plainLine, mention] = [
-  { key: 'sam', notify: [] },
-  { key: 'sam', notify: ['me'] },
-];
+const plainLine = { key: 'sam', notify: [] };
+const mention = { key: 'sam', notify: ['me'] };
 
 test('direct messages and rooms of up to 20 people notify always, others on mentions', () => {
   const notices = new NotificationSettings();

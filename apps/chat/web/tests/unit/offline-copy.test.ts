@@ -28,7 +28,8 @@ const storage = { getItem: () => null, setItem: () => undefined };
 Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), addEventListener: plain, sessionStorage: storage });
 Object.defineProperty(globalThis, 'localStorage', { value: storage, configurable: true });
 
-const [CLUSTER, BOB] = ['00'.repeat(32), '0b'.repeat(32)];
+const CLUSTER = '00'.repeat(32);
+const BOB = '0b'.repeat(32);
 const text = (words: string) => toHex(contentOfText(words));
 const textsOf = (entries: readonly Entry[] = []) =>
   entries.map(({ content }) => decodeContent(content)).flatMap((one) => (one.kind === 'text' ? one.text : []));
@@ -106,7 +107,8 @@ class World {
   /** Saves the lobby, and opens it in a later visit without a connection. */
   async startOffline() {
     await this.visit().save();
-    [this.isOnline, this.block] = [false, 0];
+    this.isOnline = false;
+    this.block = 0;
     const visit = this.visit();
     await visit.rooms.restore();
     await visit.rooms.open('lobby');
@@ -129,7 +131,8 @@ test('all rooms together take at most 16 MiB, and the least recently active ones
   const world = new World(0);
   // Every room has this one entry of 250 KiB, so 65 rooms fit.
   world.log.push(entryAt(0, '00'.repeat(250 * 1_024)));
-  const [{ copy }, [lobby = assert.fail()]] = [world.visit(), world.listed];
+  const { copy } = world.visit();
+  const [lobby = assert.fail()] = world.listed;
   const room = (number: number, timeUs: number) => ({ ...lobby, name: `${number}`, latest: { ...entryAt(0, ''), timeUs } });
   const rooms = Array.from({ length: 67 }, (_, number) => room(number, number + 1));
   const unsaved = async () => {
@@ -144,7 +147,8 @@ test('all rooms together take at most 16 MiB, and the least recently active ones
 
 test('the preview is the newest saved message, even if that arrived after the room list', async () => {
   const world = new World(3);
-  const [{ copy }, { listed }] = [world.visit(), world];
+  const { copy } = world.visit();
+  const { listed } = world;
   world.write('after the list');
   await copy.update(listed, world.block);
   assert.deepEqual(textsOf((await copy.list())?.rooms.flatMap(({ latest }) => latest ?? [])), ['after the list']);
@@ -226,10 +230,13 @@ test('broken storage leaves the chat working', async (context) => {
 
 test('a room that the user has left is deleted, and a tab that is behind cannot bring it back', async () => {
   const world = new World(3);
-  const [{ save }, behind, { listed }] = [world.visit(), world.visit(), world];
+  const { save } = world.visit();
+  const behind = world.visit();
+  const { listed } = world;
   await save();
   const page = (await world.store.page('lobby')) ?? assert.fail();
-  [world.isMember, world.block] = [false, 6];
+  world.isMember = false;
+  world.block = 6;
   await save();
   await behind.copy.update(listed, 5);
   await world.store.savePage('lobby', page);
@@ -241,7 +248,8 @@ test('a room that the user has left is deleted, and a tab that is behind cannot 
 test('the copy of an earlier cluster is neither shown nor kept', async () => {
   const world = new World(3);
   await world.visit().save();
-  const [list, next] = [(await world.store.list()) ?? assert.fail(), new SavedRooms('01'.repeat(32), world.device)];
+  const list = (await world.store.list()) ?? assert.fail();
+  const next = new SavedRooms('01'.repeat(32), world.device);
   assert.deepEqual([await next.list(), await next.page('lobby')], [undefined, undefined]);
   assert.ok(await next.saveList({ ...list, block: 1 }));
   assert.equal(await next.page('lobby'), undefined);
@@ -279,7 +287,8 @@ test('the copy is labelled, never counts as current, and is replaced completely'
 test('a user who was removed meanwhile sees neither the room nor its saved messages', async () => {
   const world = new World(3);
   const { rooms, room } = await world.startOffline();
-  [world.isOnline, world.isMember] = [true, false];
+  world.isOnline = true;
+  world.isMember = false;
   await Promise.all([rooms.refresh(), room.refresh()]);
   assert.deepEqual([rooms.list, room.items, room.isLost], [[], [], true]);
 });
@@ -292,7 +301,10 @@ test('a jump to a message before the saved ones fails', async () => {
 });
 
 test('K10: a saved encrypted message is shown only if a device of its author signed it', async () => {
-  const [world, name, id, key] = [new World(0), 'ab'.repeat(16), '09'.repeat(32), new Uint8Array(32).fill(8)];
+  const world = new World(0);
+  const name = 'ab'.repeat(16);
+  const id = '09'.repeat(32);
+  const key = new Uint8Array(32).fill(8);
   const [phone, stranger] = [2, 3].map((seed) => {
     const secret = new Uint8Array(32).fill(seed);
     return { publicKey: ed25519.getPublicKey(secret), sign: (bytes: Uint8Array) => Promise.resolve(ed25519.sign(bytes, secret)) };

@@ -11,7 +11,8 @@ import { adoptWorkerChanges, exchangeState, type PageState, sharedState } from '
 import { endSubscription, updateSubscription } from '../../src/lib/push/subscription.ts';
 
 const DAY_MS = 24 * 3_600_000;
-const [CLUSTER, PERSON] = ['c1'.repeat(32), 'a1'.repeat(32)];
+const CLUSTER = 'c1'.repeat(32);
+const PERSON = 'a1'.repeat(32);
 const bytes = (base64: string) => new Uint8Array(Buffer.from(base64, 'base64url'));
 
 // These tests do one thing at a time, so a lock is always free.
@@ -81,7 +82,8 @@ test('SetPush holds a usable VAPID key, and neither of the subscription’s keys
   const device = new Device();
   await updateSubscription(device, { levels: [{ room: 'a', level: 3 }] });
   const [operation = assert.fail()] = device.sent;
-  const [{ vapidPrivate, vapidPublic }, encoded] = [operation.record ?? assert.fail(), toHex(encodeOperation(operation))];
+  const { vapidPrivate, vapidPublic } = operation.record ?? assert.fail();
+  const encoded = toHex(encodeOperation(operation));
   const pair = createECDH('prime256v1');
   pair.setPrivateKey(vapidPrivate);
   assert.equal(pair.getPublicKey('hex'), toHex(vapidPublic));
@@ -105,7 +107,8 @@ test('SetPush is encoded as the replicas encode it', () => {
 });
 
 test('a record is sent again only after a change or a failure', async () => {
-  const [device, levels] = [new Device(), [{ room: 'a', level: 1 }]];
+  const device = new Device();
+  const levels = [{ room: 'a', level: 1 }];
   assert.deepEqual([await updateSubscription(device), await updateSubscription(device)], [true, false]);
   device.isAccepted = false;
   await assert.rejects(updateSubscription(device, { levels }), /rejected/);
@@ -126,7 +129,8 @@ test('the declarative payload of an earlier version is replaced once, in the sam
 });
 
 test('a lost subscription, new browser keys and a new committee each cause a new VAPID key', async () => {
-  const [device, levels] = [new Device(), [{ room: 'a', level: 2 }]];
+  const device = new Device();
+  const levels = [{ room: 'a', level: 2 }];
   await updateSubscription(device, { levels });
   for (const change of [
     () => (device.current = null),

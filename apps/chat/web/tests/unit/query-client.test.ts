@@ -13,16 +13,19 @@ import { signAnswer, signStatement, statementOf } from '../support/signed.ts';
 
 const cluster = makeCluster('asker');
 const query = utf8('what was said?');
-const [truth, lie] = [{ done: utf8('pay Bob') }, { done: utf8('pay Eve') }];
+const truth = { done: utf8('pay Bob') };
+const lie = { done: utf8('pay Eve') };
 const honest = signAnswer(cluster, query, truth, 7, [1, 2]);
 
 /** A page that opens while the cluster is at block 7, and whose replicas answer like this. */
 function page(...answers: unknown[]) {
-  const [asked, caught] = [[] as string[], [] as string[]];
+  const asked = [] as string[];
+  const caught = [] as string[];
   const origins = answers.map((_, id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }));
   const replicas = new Replicas(origins, (address) => {
     const { port, searchParams } = new URL(address);
-    const [id, challenge] = [Number(port) - 4000, searchParams.get('challenge')];
+    const id = Number(port) - 4000;
+    const challenge = searchParams.get('challenge');
     if (challenge !== null) {
       const statements = [0, 1, 2, 3].map((one) => signStatement(cluster, statementOf(one, { challenge, executed: 7 })));
       return Promise.resolve(new Response(write({ statements })));
@@ -91,7 +94,8 @@ test('an answer that was true once is not believed, also while the page opens', 
 });
 
 test('a liar’s own signature for a later block makes no old answer new', async () => {
-  const [old, late] = [signAnswer(cluster, query, lie, 6, [1]), signAnswer(cluster, query, lie, 99, [0])];
+  const old = signAnswer(cluster, query, lie, 6, [1]);
+  const late = signAnswer(cluster, query, lie, 99, [0]);
   const { queryClient } = page({ ...old, signatures: [...old.signatures, ...late.signatures] }, honest);
   assert.deepEqual(await queryClient.ask(query), truth.done);
   assert.equal(queryClient.mark, 7);

@@ -36,7 +36,8 @@ function opened(stored: Entry[]) {
   const page = (_: string, { before, after, limit }: Range) => {
     const found = stored.slice((after ?? -1) + 1, before);
     const given = after === undefined ? found.slice(-limit) : found.slice(0, limit);
-    [asked.count, asked.entries] = [asked.count + 1, asked.entries + given.length];
+    asked.count = asked.count + 1;
+    asked.entries = asked.entries + given.length;
     return Promise.resolve({ entries: given, nextIndex: stored.length });
   };
   const room = new Room('lobby', { source: { entries: page, mark: 1 } } as unknown as RoomServices);

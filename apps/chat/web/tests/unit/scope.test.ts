@@ -7,7 +7,8 @@ import { toHex } from 'outvote-client/encoding';
 import { inheritSettings, Pins, scoped } from '../../src/lib/storage/scope.ts';
 import { makeCluster, type TestCluster } from 'outvote-client/test-support/cluster';
 
-const [family, club] = [makeCluster('family'), makeCluster('club')];
+const family = makeCluster('family');
+const club = makeCluster('club');
 
 /** Like the browser's storage, it has its items as its own properties. */
 function storage(items: Record<string, string> = {}): Pick<Storage, 'getItem' | 'setItem'> {
@@ -22,14 +23,16 @@ const check = (pins: Pins, { bytes }: TestCluster) => checkPin({ committee: toHe
 
 test('each path pins its own committee', () => {
   const store = storage();
-  const [root, below] = [new Pins(store, '/'), new Pins(store, '/club/')];
+  const root = new Pins(store, '/');
+  const below = new Pins(store, '/club/');
   assert.deepEqual([check(root, family), check(below, club), check(root, family)], ['pinned', 'pinned', 'pinned']);
   assert.deepEqual([check(root, club), check(below, family)], ['changed', 'changed']);
 });
 
 test('the pin of an earlier version protects every path until one adopts it', () => {
   const store = storage({ 'outvote.committee': toHex(family.bytes), 'outvote.description': '{}' });
-  const [own, other] = [new Pins(store, '/family/'), new Pins(store, '/')];
+  const own = new Pins(store, '/family/');
+  const other = new Pins(store, '/');
   assert.deepEqual([check(own, club), check(other, club), check(own, family)], ['changed', 'changed', 'pinned']);
   assert.equal(own.getItem('outvote.description'), '{}');
   own.adopt(toHex(family.bytes));

@@ -18,9 +18,12 @@ import { encodeTitle, readTitle } from '../../src/lib/encryption/title.ts';
 import type { Loose } from 'outvote-client/test-support/cluster';
 
 const read = (name: string) => JSON.parse(readFileSync(`../vectors/${name}.json`, 'utf8')) as Loose;
-const [vectors, published] = [read('sealed'), read('primitives')];
+const vectors = read('sealed');
+const published = read('primitives');
 const bytes = (json: Loose, name: string) => bytesOf(json[name]).slice();
-const [roomKey, id, salt] = [bytes(vectors, 'room_key'), bytes(vectors, 'rotation'), bytes(vectors, 'salt')];
+const roomKey = bytes(vectors, 'room_key');
+const id = bytes(vectors, 'rotation');
+const salt = bytes(vectors, 'salt');
 const content = (name: string) => (vectors['messages'] as Loose[]).find((one) => one['name'] === name)?.['content'] as string;
 
 /** What comes of it in hexadecimal; `null` if it is refused. */
@@ -54,7 +57,8 @@ test('files, titles, reports and links are those of the terminal', async () => {
   for (const [plain, stored] of vectors['file_sizes']) {
     assert.equal(paddedSize(plain, 1024 * 1024 - 16) + 16, stored);
   }
-  const [shown, report] = [decodeContent(content('file')), decodeContent(content('report'))];
+  const shown = decodeContent(content('file'));
+  const report = decodeContent(content('report'));
   assert.ok(shown.kind === 'file' && shown.key === file.key && report.kind === 'text' && report.secret === '06'.repeat(32));
   assert.deepEqual([shown, report].map(encodeContent).map(toHex), [content('file'), content('report')]);
   const title = { number: 2, title: 'Grüße', sign: '🌻', hue: 40 };
@@ -64,7 +68,8 @@ test('files, titles, reports and links are those of the terminal', async () => {
 });
 
 test('a room key opens for its device and rotation alone, and a broken key stops nobody (K6)', async () => {
-  const [pair, other] = [await pairOf(bytes(vectors, 'decryption_key')), await newPair()];
+  const pair = await pairOf(bytes(vectors, 'decryption_key'));
+  const other = await newPair();
   assert.deepEqual([pair.publicKey, commitmentOf(roomKey)].map(toHex), [vectors['encryption_key'], vectors['commitment']]);
   assert.deepEqual(await unwrap(pair, id, bytes(vectors, 'wrapped')), roomKey);
   assert.equal(await unwrap(pair, salt, bytes(vectors, 'wrapped')), null);
@@ -103,7 +108,9 @@ test('X25519, AES-GCM and HKDF meet the vectors of Wycheproof, in WebCrypto and 
   }
   for (const one of published['aes_gcm']) {
     const key = await subtle.importKey('raw', bytes(one, 'key'), 'AES-GCM', false, ['decrypt']);
-    const [iv, additionalData, sealed] = [bytes(one, 'iv'), bytes(one, 'aad'), bytes(one, 'ct')];
+    const iv = bytes(one, 'iv');
+    const additionalData = bytes(one, 'aad');
+    const sealed = bytes(one, 'ct');
     const inWebCrypto = () => subtle.decrypt({ name: 'AES-GCM', iv, additionalData }, key, sealed);
     const without = () => gcm(bytes(one, 'key'), iv, additionalData).decrypt(sealed);
     assert.deepEqual([await outcome(inWebCrypto), await outcome(without)], [one.msg, one.msg], `AES-GCM ${one.id}`);

@@ -17,7 +17,9 @@ import { attest, nonceOf } from '../support/signed.ts';
 // For the whole file: what waits after a test would be handed in again for ever.
 mock.timers.enable({ apis: ['setTimeout'] });
 
-const [before, after, unmoved] = [makeCluster('before'), makeCluster('after'), makeCluster('unmoved')];
+const before = makeCluster('before');
+const after = makeCluster('after');
+const unmoved = makeCluster('unmoved');
 
 const idOf = (cluster: TestCluster) => toHex(cluster.committee.cluster);
 const says = (text: string): Operation => ({ kind: 'post', room: 'lobby', text });
@@ -201,7 +203,8 @@ test('a tab that closes while a second key signs does not block later requests',
     await (finishSigning === undefined ? new Promise<void>((resolve) => (finishSigning = resolve)) : undefined);
     return link.sign(bytes);
   };
-  const [stalled, open] = [tab(unmoved), tab(unmoved)];
+  const stalled = tab(unmoved);
+  const open = tab(unmoved);
   await Promise.all([stalled.resume(), open.resume()]);
   const redeeming = stalled.send(says('b'), null, { ...link, sign });
   await until(() => finishSigning !== undefined);

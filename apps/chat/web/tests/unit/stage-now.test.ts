@@ -115,7 +115,8 @@ test('only the recorded lie of a machine that lies now counts as the current lie
 });
 
 test('a repeated lie is reported only once it has happened again', () => {
-  const [first, second] = [madeUp(100), madeUp(300)];
+  const first = madeUp(100);
+  const second = madeUp(300);
   const again = (news: Story[]) => facts({ 2: { ...CORRUPT, sinceUs: 200 } }, { news });
   assert.deepEqual(
     [noticeOf(again([first])).what, again([first]).latest],

@@ -72,7 +72,8 @@ test('a step by hand pauses, stays within the film, and lets votes fly only fort
 
 test('what happens plays by itself, unless the visitor is busy: then it is offered', (context) => {
   const { player, after } = begin(context);
-  const [died, lied] = [film('died'), film('lied')];
+  const died = film('died');
+  const lied = film('lied');
   player.announce(died);
   player.announce(lied);
   assert.equal(after(READ_MS), 'died 1 plays, offers lied');

@@ -84,7 +84,8 @@ test('one liar splits nobody in any of the eight ways', () => {
 test('two liars split the machines before these compare', () => {
   assert.equal(outcomeOf(TWO_LIARS).isSplit, false);
   const game = flipCard(TWO_LIARS, 2);
-  const [before, after] = [outcomeOf(game), outcomeOf({ ...game, hasCompared: true })];
+  const before = outcomeOf(game);
+  const after = outcomeOf({ ...game, hasCompared: true });
   assert.deepEqual(
     [before.ballots, after.ballots],
     [

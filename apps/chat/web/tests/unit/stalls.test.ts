@@ -22,7 +22,8 @@ const STALLED = {
 
 /** Returns the methods that are called on a player within four seconds. */
 function callsOn({ mock: { timers } }: TestContext, changes: Partial<typeof STALLED>): string[] {
-  const [state, calls] = [{ ...STALLED, ...changes }, [] as string[]];
+  const state = { ...STALLED, ...changes };
+  const calls = [] as string[];
   const player = {
     ...state,
     buffered: { length: 1, start: () => state.from, end: () => state.to },

@@ -76,12 +76,10 @@ test('a member is away only if no replica has a fresh statement of it', async ()
   await statements.survey();
   assert.equal(sides(), 'agrees agrees agrees agrees');
   const old = now();
-  [world.nowMs, world.knows] = [
-    3_000,
-    [
-      [0, 1],
-      [0, 1, 2],
-    ],
+  world.nowMs = 3_000;
+  world.knows = [
+    [0, 1],
+    [0, 1, 2],
   ];
   await statements.survey();
   await stream(old);
@@ -105,7 +103,8 @@ test('the mark is a block that an honest member has, and never goes back', async
   world.says = { 0: { executed: 2 ** 60 }, 1: { executed: 9 }, 2: { executed: 8 } };
   await statements.survey();
   assert.equal(statements.mark, 9);
-  [world.nowMs, world.says] = [100, {}];
+  world.nowMs = 100;
+  world.says = {};
   await stream(now());
   assert.equal(statements.mark, 9);
 });
@@ -114,7 +113,8 @@ test('clocks that are set, forward or back, cost one challenge', async () => {
   const { world, statements, stream, now } = page();
   await statements.survey();
   for (const stepUs of [1e9, -5e9]) {
-    [world.nowMs, world.clockUs] = [world.nowMs + 3_000, world.clockUs + stepUs];
+    world.nowMs = world.nowMs + 3_000;
+    world.clockUs = world.clockUs + stepUs;
     await stream(now());
     assert.ok(statements.isUncertain);
     await statements.survey();
@@ -129,12 +129,14 @@ test('what the members signed while the page’s computer slept is old when it w
   await statements.survey();
   world.nowMs = 500;
   const early = now();
-  [world.nowMs, world.sleptMs] = [3_600_500, 3_600_000];
+  world.nowMs = 3_600_500;
+  world.sleptMs = 3_600_000;
   await stream(early);
   assert.ok(statements.isUncertain);
   await stream(now());
   assert.ok(!statements.isUncertain);
-  [world.nowMs, world.setByMs] = [world.nowMs + 3_000, -60_000];
+  world.nowMs = world.nowMs + 3_000;
+  world.setByMs = -60_000;
   assert.ok(statements.isUncertain, 'a clock that is set back makes nothing younger');
 });
 

@@ -28,7 +28,8 @@ const hidden = (index: number) => new Writer().u8(128).u64(BigInt(index)).bytes(
  * comes twice.
  */
 function rows(entries: Entry[]): MessageItem[] {
-  const [inOrder, backwards] = [new Timeline(), new Timeline()];
+  const inOrder = new Timeline();
+  const backwards = new Timeline();
   entries.forEach((one) => inOrder.take(one));
   [...entries].reverse().forEach((one) => [one, one].forEach((twice) => backwards.take(twice)));
   assert.deepEqual(backwards.items(), inOrder.items());
@@ -68,7 +69,8 @@ test('reactions stand in the order of those that count', () => {
 });
 
 test('a row is made once, however much was done to it before somebody looks', () => {
-  const [timeline, said] = [new Timeline(), entry(0, 'a', text('status'))];
+  const timeline = new Timeline();
+  const said = entry(0, 'a', text('status'));
   let made = 0;
   timeline.take(Object.defineProperty(said, 'notify', { get: () => ((made += 1), []) }));
   for (let at = 1; at <= 3_000; at += 1) {

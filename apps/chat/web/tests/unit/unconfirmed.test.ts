@@ -17,7 +17,9 @@ import { keyOf } from '../support/sender.ts';
 import { attest, nonceOf } from '../support/signed.ts';
 
 const cluster = makeCluster('unconfirmed');
-const [{ clientDomain }, ada, eve] = [cluster.committee, keyOf(51), keyOf(52)];
+const { clientDomain } = cluster.committee;
+const ada = keyOf(51);
+const eve = keyOf(52);
 const ADA = toHex(ada.publicKey);
 const POST: Operation = { kind: 'post-content', room: 'lobby', notify: [], content: contentOfText('hello') };
 
@@ -71,7 +73,8 @@ function checksAt(
 
 // U12
 test('a message needs an unused nonce, a current device and a member as its author', async () => {
-  const [request, other] = [await read(await signed(POST)), toHex(eve.publicKey)];
+  const request = await read(await signed(POST));
+  const other = toHex(eve.publicKey);
   assert.equal(await checksAt(10).contentOf(request, ADA), toHex(contentOfText('hello')));
   for (const state of [{ next: 8 }, { member: other }, { devicesOf: other }]) {
     assert.equal(await checksAt(10, state).contentOf(request, ADA), null, JSON.stringify(state));
@@ -80,7 +83,8 @@ test('a message needs an unused nonce, a current device and a member as its auth
 
 // U12
 test('in a public room, the author need not be a member, but must not be banned', async () => {
-  const [request, state] = [await read(await signed(POST)), { member: toHex(eve.publicKey), access: 'public' }];
+  const request = await read(await signed(POST));
+  const state = { member: toHex(eve.publicKey), access: 'public' };
   assert.equal(await checksAt(10, state).contentOf(request, ADA), toHex(contentOfText('hello')));
   assert.equal(await checksAt(10, { ...state, banned: [ADA] }).contentOf(request, ADA), null);
 });

@@ -32,7 +32,9 @@ pub(super) async fn greedy_user(targets: &Arc<Targets>) {
     let query: Arc<[u8]> = encode(&ToReplica::Session(key.public_key())).into();
     let mut links: Vec<Option<Link>> = (0..targets.n()).map(|_| None).collect();
     // The next nonce to be executed, when it last changed, and the next nonce to send.
-    let (mut next, mut since, mut unsent) = (1, Instant::now(), 1);
+    let mut next = 1;
+    let mut since = Instant::now();
+    let mut unsent = 1;
     loop {
         let Some((mut reader, mut writer)) = targets.connect(0, 0).await else {
             pause(100).await;
@@ -41,9 +43,11 @@ pub(super) async fn greedy_user(targets: &Arc<Targets>) {
         while writer.send(slice::from_ref(&query)).await.is_ok() {
             let Some(message) = next_number(&mut reader).await else { break };
             if message > next {
-                (next, since) = (message, Instant::now());
+                next = message;
+                since = Instant::now();
             } else if since.elapsed() > RESEND_TIMEOUT {
-                (unsent, since) = (next, Instant::now());
+                unsent = next;
+                since = Instant::now();
             }
             // Keep the maximum number of requests in flight.
             let end = next + NONCE_WINDOW;

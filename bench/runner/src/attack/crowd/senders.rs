@@ -27,7 +27,8 @@ pub(super) async fn bad_signatures(targets: &Arc<Targets>) {
     crowd(targets, BAD_SIGNERS, |targets, number| {
         let bad = Arc::clone(&bad);
         async move {
-            let (replica, mut link) = (targets.target(number), None);
+            let replica = targets.target(number);
+            let mut link = None;
             loop {
                 if !targets.send(&mut link, number, replica, std::slice::from_ref(&bad)).await {
                     pause(100).await;
@@ -50,7 +51,8 @@ async fn send_conflicting_requests(targets: Arc<Targets>, number: usize, has_sec
         } else {
             badly_signed(&request(&targets, &key, nonce + 1, 1), nonce)
         };
-        let (good, other) = (frame(vec![good]), frame(vec![other]));
+        let good = frame(vec![good]);
+        let other = frame(vec![other]);
         let half = targets.n() / 2;
         for (replica, link) in links.iter_mut().enumerate() {
             let turned = (replica + number) % targets.n();

@@ -92,7 +92,8 @@ impl Advice {
     /// Explains why the recommended number of replicas differs from the user's number of machines,
     /// if it does.
     fn other_number(&self) -> Option<String> {
-        let (n, available) = (self.quorum.n(), self.requirements.machines);
+        let n = self.quorum.n();
+        let available = self.requirements.machines;
         if available < n {
             let more = n - available;
             return Some(match self.mode {

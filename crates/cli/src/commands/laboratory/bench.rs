@@ -300,7 +300,8 @@ impl Bench {
     }
 
     fn create_cluster(&self, root: &Path) -> Result<ClusterFiles, Failure> {
-        let (dir, replicas) = (ClusterDir::new(root), self.replica_count());
+        let dir = ClusterDir::new(root);
+        let replicas = self.replica_count();
         let cluster_settings = ClusterSettings {
             mode: self.mode.into(),
             rules: outvote_chat::NEWEST_RULES,

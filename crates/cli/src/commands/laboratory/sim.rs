@@ -160,8 +160,11 @@ impl Sim {
 
     fn campaign(&self, replicas: Option<usize>, output: Output) -> Result<(), Failure> {
         let jobs = self.jobs.map_or_else(cores, usize::from);
-        let (time, mode, trust) = (self.time()?, self.fault_mode(), self.mode.map(Into::into));
-        let (seeds, first_seed) = (self.seeds, self.first_seed);
+        let time = self.time()?;
+        let mode = self.fault_mode();
+        let trust = self.mode.map(Into::into);
+        let seeds = self.seeds;
+        let first_seed = self.first_seed;
         let options = Options { seeds, time, mode, first_seed, trust, replicas, jobs };
         let bar = progress(&options);
         let report = campaign(&options, |report, outcome| {
@@ -235,7 +238,8 @@ fn progress(options: &Options) -> ProgressBar {
 /// must never be accused.
 fn check_forks(report: &Report) -> Result<(), Failure> {
     let count = |word: &str| report.faults.get(word).copied().unwrap_or_default();
-    let (forks, named) = (count("fork"), count("fork_with_enough_named"));
+    let forks = count("fork");
+    let named = count("fork_with_enough_named");
     let mistakes = report.failures.iter().find(|outcome| outcome.failure() != Some("unaccountable"));
     if let Some(outcome) = mistakes {
         return Err(Failure::failed(failing(outcome)));

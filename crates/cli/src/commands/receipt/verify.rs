@@ -54,7 +54,8 @@ impl Verify {
                 report["message"] = json!(message);
                 let number = origin_in(&self.committee).number_of(verdict.sequence);
                 report["number"] = number.0.into();
-                (report["mode"], report["worth"]) = (mode.name().into(), trust_assumption.into());
+                report["mode"] = mode.name().into();
+                report["worth"] = trust_assumption.into();
                 let caveat = former_members_caveat(&known, verdict.ordered);
                 report["caveat"] = caveat.as_str().into();
                 let trust = format!("{trust_assumption}\n{caveat}");
@@ -243,8 +244,8 @@ fn to_text(
         )),
     }
     if let Some(message) = message {
-        let (room, body) =
-            (message["room"].as_str().unwrap_or_default(), message["text"].as_str().unwrap_or_default());
+        let room = message["room"].as_str().unwrap_or_default();
+        let body = message["text"].as_str().unwrap_or_default();
         // A rejected message has no index in the room.
         let place = match message["index"].as_u64() {
             Some(index) => format!("message {index} of"),

@@ -16,7 +16,8 @@ const SAVE: &str = "backup backup --home net/replica-0";
 
 /// Starts a chat on one replica, and backs it up with two files. Also returns its HTTP port.
 fn backed_up_chat() -> (Stage, Running, u16) {
-    let (mut stage, port) = (Stage::new(PROGRAM), free_ports());
+    let mut stage = Stage::new(PROGRAM);
+    let port = free_ports();
     stage.variables = vec![("OUTVOTE_BLOBS__MIN_FREE", "0 KiB")];
     json(&stage, &format!("testnet -o net --mode federated -n 1 --starting-port {port}"));
     let replica = Running::start(&stage, HOME);
@@ -136,7 +137,8 @@ fn a_backup_repairs_its_files_notices_a_missing_disk_and_survives_a_trial_run() 
 #[ignore = "slow"]
 fn a_backup_needs_only_its_history_to_be_restored() {
     let (stage, replica, _) = backed_up_chat();
-    let (written, root) = (texts(&stage, "lobby", HOME), generation(&stage));
+    let written = texts(&stage, "lobby", HOME);
+    let root = generation(&stage);
     replica.stop();
     a_readable_directory_needs_consent(&stage);
     damage(&blobs(&stage, "backup")[0]);

@@ -15,14 +15,16 @@ use std::time::Instant;
 
 #[test]
 fn pem_files_are_read_however_they_were_saved() {
-    let (stage, authority) = (Stage::new(PROGRAM), Authority::new());
+    let stage = Stage::new(PROGRAM);
+    let authority = Authority::new();
     let der = authority.issue(&stage.path("own"), "chat.test", 2999);
     let [own, key] = ["own.crt", "own.key"].map(|name| fs::read_to_string(stage.path(name)).unwrap());
     let issuer = authority.root();
     let check = |bytes: &[u8]| {
         fs::write(stage.path("both.pem"), bytes).unwrap();
         let mut config = HttpsConfig::new("chat.test".parse().unwrap());
-        (config.cert, config.key) = (Some("both.pem".into()), Some("both.pem".into()));
+        config.cert = Some("both.pem".into());
+        config.key = Some("both.pem".into());
         outvote_https::check(stage.folder.path(), &config).map_err(|error| error.to_string())
     };
     let all = format!("{own}{issuer}{key}");
@@ -61,7 +63,8 @@ fn doctor(site: &Site, root: &Authority) -> String {
 
 /// The doctor waits only seconds for each response, which a busy machine can miss.
 fn until_doctor_says(site: &Site, root: &Authority, parts: &[&str]) {
-    let (end, mut said) = (Instant::now() + PATIENCE, doctor(site, root));
+    let end = Instant::now() + PATIENCE;
+    let mut said = doctor(site, root);
     while !parts.iter().all(|part| said.contains(part)) && Instant::now() < end {
         said = doctor(site, root);
     }
@@ -71,8 +74,10 @@ fn until_doctor_says(site: &Site, root: &Authority, parts: &[&str]) {
 #[test]
 #[ignore = "slow"]
 fn a_missing_intermediate_certificate_fails_the_doctor() {
-    let (site, root) = (Site::new(1), Authority::new());
-    let (intermediate, file) = (root.intermediate(), site.stage.path("own.crt"));
+    let site = Site::new(1);
+    let root = Authority::new();
+    let intermediate = root.intermediate();
+    let file = site.stage.path("own.crt");
     intermediate.issue(&site.stage.path("own"), "127.0.0.1", 2999);
     let serving = site.serving(&format!("127.0.0.1:{}", site.https));
     let _replica = site.start(&format!("{serving} --cert own.crt --key own.key"));
@@ -91,7 +96,8 @@ fn a_missing_intermediate_certificate_fails_the_doctor() {
 
 #[test]
 fn a_proxy_that_does_not_forward_fails_the_doctor() {
-    let (site, root) = (Site::new(1), Authority::new());
+    let site = Site::new(1);
+    let root = Authority::new();
     let certificate = CertificateDer::from(root.issue(&site.stage.path("proxy"), "127.0.0.1", 2999));
     let key = PrivateKeyDer::from_pem_file(site.stage.path("proxy.key")).unwrap();
     let tls =

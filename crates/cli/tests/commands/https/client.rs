@@ -39,8 +39,8 @@ impl Authority {
     /// Writes `STEM.crt` and `STEM.key` for a host, valid until the start of `last_year`. Returns
     /// the certificate.
     pub(super) fn issue(&self, stem: &Path, host: &str, last_year: i32) -> Vec<u8> {
-        let (mut parameters, key) =
-            (CertificateParams::new([host.into()]).unwrap(), KeyPair::generate().unwrap());
+        let mut parameters = CertificateParams::new([host.into()]).unwrap();
+        let key = KeyPair::generate().unwrap();
         parameters.not_after = rcgen::date_time_ymd(last_year, 1, 1);
         let certificate = parameters.signed_by(&key, &self.0).unwrap();
         std::fs::write(stem.with_extension("crt"), certificate.pem()).unwrap();

@@ -22,8 +22,10 @@ fn announced(port: u16) -> Value {
 #[test]
 #[ignore = "slow"]
 fn a_certificate_from_files_is_served_announced_reloaded_and_remembered() {
-    let (site, authority) = (Site::new(3), Authority::new());
-    let (stem, root) = (site.stage.path("chat"), authority.root());
+    let site = Site::new(3);
+    let authority = Authority::new();
+    let stem = site.stage.path("chat");
+    let root = authority.root();
     let first = authority.issue(&stem, "chat.test", 2999);
     let config = site.config();
     let _peer = Running::start(&site.stage, "net/replica-1");
@@ -43,7 +45,8 @@ fn a_certificate_from_files_is_served_announced_reloaded_and_remembered() {
     until_is(&"chat.test:443", || announced(site.http + 1));
 
     // Plain HTTP on the HTTPS port gets no response in HTTP.
-    let (mut stranger, mut response) = (plain(site.https).unwrap(), Vec::new());
+    let mut stranger = plain(site.https).unwrap();
+    let mut response = Vec::new();
     stranger.write_all(b"GET / HTTP/1.1\r\nHost: chat.test\r\n\r\n").unwrap();
     let _ = stranger.read_to_end(&mut response);
     assert!(!response.starts_with(b"HTTP"));
@@ -69,8 +72,10 @@ fn a_certificate_from_files_is_served_announced_reloaded_and_remembered() {
 #[test]
 #[ignore = "slow"]
 fn doctor_checks_the_certificate_and_an_expired_one_does_not_stop_the_replica() {
-    let (site, authority) = (Site::new(1), Authority::new());
-    let (stem, host) = (site.stage.path("own"), format!("127.0.0.1:{}", site.https));
+    let site = Site::new(1);
+    let authority = Authority::new();
+    let stem = site.stage.path("own");
+    let host = format!("127.0.0.1:{}", site.https);
     authority.issue(&stem, "127.0.0.1", 2999);
     let replica = site.start(&format!("{} --cert own.crt --key own.key", site.serving(&host)));
     assert_mentions(&site.finding("HTTPS address"), &["\"ok\":true", "leads to this replica"]);
@@ -93,7 +98,8 @@ fn doctor_checks_the_certificate_and_an_expired_one_does_not_stop_the_replica() 
 
 #[test]
 fn a_program_with_its_own_node_serves_https_with_one_call() {
-    let (site, authority) = (Site::new(1), Authority::new());
+    let site = Site::new(1);
+    let authority = Authority::new();
     let home = NodeDir::new(site.stage.path(HOME));
     authority.issue(&home.root().join("keys/web"), "chat.test", 2999);
     let section = format!(
@@ -161,11 +167,13 @@ fn behind_a_proxy_a_mounted_route_sees_the_address_that_the_proxy_appended() {
 
 #[test]
 fn unusable_options_are_explained_and_not_saved() {
-    let (site, authority) = (Site::new(1), Authority::new());
+    let site = Site::new(1);
+    let authority = Authority::new();
     authority.issue(&site.stage.path("good"), "chat.test", 2999);
     authority.issue(&site.stage.path("other"), "other.test", 2999);
     authority.issue(&site.stage.path("old"), "chat.test", 2001);
-    let (config, serving) = (site.config(), site.serving("chat.test"));
+    let config = site.config();
+    let serving = site.serving("chat.test");
     let acme = TcpListener::bind("127.0.0.1:0").unwrap();
     let directory = format!("--acme-directory https://{}/dir", acme.local_addr().unwrap());
     for (options, fragments) in [

@@ -33,7 +33,9 @@ impl Pebble {
     /// Starts an authority that validates hosts on the site's HTTPS port. Every name resolves to
     /// `address`, or to nothing if that is empty. `profiles` has lifetimes in seconds.
     pub(super) fn start(site: &Site, address: &str, profiles: &[(&str, u64)]) -> Self {
-        let (stage, authority, port) = (&site.stage, Authority::new(), free_ports());
+        let stage = &site.stage;
+        let authority = Authority::new();
+        let port = free_ports();
         let [acme, management, dns, dns_management] =
             [0, 1, 2, 3].map(|at| format!("127.0.0.1:{}", port + at));
         authority.issue(&stage.path("pebble"), "localhost", 2999);

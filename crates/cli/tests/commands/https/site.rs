@@ -18,7 +18,8 @@ pub(super) struct Site {
 impl Site {
     /// Creates the directories of a crash-tolerant cluster with one or three replicas.
     pub(super) fn new(replicas: u8) -> Self {
-        let (stage, http) = (Stage::new(PROGRAM), free_ports());
+        let stage = Stage::new(PROGRAM);
+        let http = free_ports();
         let command =
             format!("testnet -o net -n {replicas} --mode federated --app chat --starting-port {http}");
         let done = stage.run(&command.split(' ').collect::<Vec<_>>());

@@ -20,12 +20,14 @@ fn recipe(command: &str) -> &'static str {
 #[test]
 #[ignore = "slow"]
 fn the_recipe_for_a_tunnel_serves_the_web_app_and_doctor_checks_the_whole_path() {
-    let (site, authority) = (Site::new(1), Authority::new());
+    let site = Site::new(1);
+    let authority = Authority::new();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let listen = SocketAddr::from((Ipv4Addr::LOCALHOST, site.https));
     let tunnel =
         runtime.block_on(Proxy::start((Ipv4Addr::LOCALHOST, 0).into(), Link::to(listen), 1)).unwrap();
-    let (public, root) = (tunnel.address(), authority.root());
+    let public = tunnel.address();
+    let root = authority.root();
     assert_mentions(&recipe("tailscale funnel "), &["--tcp 443", LISTEN]);
     assert_mentions(&recipe("tailscale cert "), &["--cert-file chat.crt --key-file chat.key", HOST]);
     authority.issue(&site.stage.path("chat"), "127.0.0.1", 2999);

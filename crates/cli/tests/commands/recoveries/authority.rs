@@ -66,7 +66,8 @@ impl World {
     /// Both devices sign an override that keeps only themselves.
     fn vote(&mut self, &Step { who, .. }: &Step) {
         let account = self.model.people[who].clone();
-        let (phone, devices) = (account.phone.unwrap(), self.chat(who, "devices"));
+        let phone = account.phone.unwrap();
+        let devices = self.chat(who, "devices");
         let line = format!("devices vote {} {phone} --yes", devices["person"].as_str().unwrap());
         if !account.is_phone_old {
             return self.refuses(&phone, &line, "seven days");
@@ -78,7 +79,8 @@ impl World {
 
     /// Afterwards, two rooms have the same title, so both are named by their IDs.
     fn recreate(&mut self, &Step { who, ref room, id, .. }: &Step) {
-        let (name, old) = (format!("room{id}"), self.model.rooms[room].clone());
+        let name = format!("room{id}");
+        let old = self.model.rooms[room].clone();
         let created = self.chat(who, &format!("recreate {}", self.typed(room)));
         self.namesakes.extend([room.clone(), name.clone()]);
         let id = Some(created["room_id"].as_str().unwrap().into());

@@ -71,7 +71,8 @@ impl World {
 
     /// Like [`World::start`], with the clocks shifted by `offset`.
     pub(super) fn start_at(count: usize, offset: Option<&'static str>) -> Self {
-        let (mut stage, port) = (Stage::new(PROGRAM), free_ports());
+        let mut stage = Stage::new(PROGRAM);
+        let port = free_ports();
         stage.variables = vec![("OUTVOTE_BLOBS__MIN_FREE", "0 KiB"), ("OUTVOTE_PUSH__HOSTS", "[]")];
         set_clock(&mut stage, offset);
         let mode = if count < 4 { "federated" } else { "byzantine" };
@@ -201,7 +202,8 @@ impl World {
         self.save_first_codes();
         // The model needs the operator's own device back, which a saved code would leave out.
         let _ = fs::remove_file(self.user_file(self.operator, "recoverable"));
-        let (dir, owner) = (format!("backup{}-{damage:?}", self.new_id()), self.operator);
+        let dir = format!("backup{}-{damage:?}", self.new_id());
+        let owner = self.operator;
         let files = self.intact_files();
         until("the backup has every file", PATIENCE, || {
             (self.json(owner, &format!("backup {dir}"))["blobs"].as_u64()? >= files.len() as u64)
@@ -288,7 +290,8 @@ impl World {
     pub(super) fn continue_from_backup(&mut self) -> Vec<Step> {
         self.machines.clear();
         let Saved { dir, owner, code, model } = &self.saved;
-        let (founder, arguments) = (*owner, format!("{dir} --skip-damaged --expect {code}"));
+        let founder = *owner;
+        let arguments = format!("{dir} --skip-damaged --expect {code}");
         self.model = model.clone();
         self.homes.insert(founder, format!("machine{}", self.new_id()));
         self.found_successor(founder, &arguments);

@@ -155,7 +155,8 @@ impl Model {
         use Kind::*;
         let Some(account) = self.people.get(who) else { return kind == Register };
         let is_pair = who != other && self.people.contains_key(other);
-        let (is_lobby, room) = (room == "lobby", self.rooms.get(room));
+        let is_lobby = room == "lobby";
+        let room = self.rooms.get(room);
         let joined = room.filter(|room| room.members.contains(who));
         let owned = room.filter(|room| room.owner == who && !is_lobby);
         match kind {

@@ -71,8 +71,8 @@ impl World {
                 let is_private = kind == Kind::CreatePrivate;
                 let created =
                     self.chat(who, &format!("create {room}{}", if is_private { "" } else { " --public" }));
-                let (id, members) =
-                    (is_private.then(|| created["room_id"].as_str().unwrap().into()), [who].into());
+                let id = is_private.then(|| created["room_id"].as_str().unwrap().into());
+                let members = [who].into();
                 let new =
                     Room { id, owner: who, is_private, is_encrypted: is_private, members, ..Room::default() };
                 self.model.rooms.insert(room, new);
@@ -146,12 +146,14 @@ impl World {
         if kind == Kind::Edit && self.room(name).messages[at].is_old {
             return self.refuses(who, &line, "more than a day old");
         }
-        let (sent, room) = (self.chat(who, &line), self.room(name));
+        let sent = self.chat(who, &line);
+        let room = self.room(name);
         match kind {
             Kind::Edit => room.messages[at].text = text,
             Kind::Delete => drop(room.messages.remove(at)),
             Kind::Send | Kind::SendFile | Kind::Reply => {
-                let (index, readers) = (sent["index"].as_u64().unwrap(), room.members.clone());
+                let index = sent["index"].as_u64().unwrap();
+                let readers = room.members.clone();
                 room.messages.push(Message {
                     author: who,
                     index,
@@ -172,7 +174,8 @@ impl World {
     }
 
     fn manage_devices(&mut self, &Step { kind, who, id, .. }: &Step) {
-        let (mut account, phone) = (self.model.people[who].clone(), format!("phone{id}"));
+        let mut account = self.model.people[who].clone();
+        let phone = format!("phone{id}");
         if kind == Kind::NewCode || kind == Kind::Recover && account.code.is_none() {
             let code = self.chat(who, "devices code")["code"].as_str().unwrap().into();
             self.removed.extend(account.code.replace(code).map(|old| (old, who)));
@@ -244,7 +247,8 @@ impl World {
     }
 
     fn check_room(&self, who: Person, name: &str, listed: &Value) {
-        let (room, mut seen) = (&self.model.rooms[name], self.read(who, name));
+        let room = &self.model.rooms[name];
+        let mut seen = self.read(who, name);
         let (due, optional): (Vec<_>, Vec<_>) =
             room.messages.iter().partition(|one| one.readers.contains(who));
         seen.retain(|text| {

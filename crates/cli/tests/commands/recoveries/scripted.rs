@@ -20,7 +20,8 @@ use tokio::runtime::Runtime;
 /// The bot accepts the successor, and replies to the lobby's latest message.
 fn the_bot_replies(world: &mut World) {
     world.step(Send, ADA, ADA, "lobby");
-    let (dir, last) = (world.stage.path("bot"), world.model.rooms["lobby"].messages.last().unwrap());
+    let dir = world.stage.path("bot");
+    let last = world.model.rooms["lobby"].messages.last().unwrap();
     let work = async {
         ChatClient::accept_successor(&dir, &world.link).await.unwrap();
         let bot = ChatClient::open(&dir, "bot").await.unwrap();
@@ -75,7 +76,8 @@ fn users_a_bot_and_a_former_operator_follow_two_successors_of_one_backup() {
         world.step(kind, EVE, other, room);
     }
     world.step(Send, BEN, BEN, "hut");
-    let (runtime, (sender, notices)) = (Runtime::new().unwrap(), mpsc::channel());
+    let runtime = Runtime::new().unwrap();
+    let (sender, notices) = mpsc::channel();
     let bot = runtime.block_on(ChatClient::open(world.stage.path("bot"), "bot")).unwrap();
     bot.on_notice(move |notice| drop(sender.send(notice.clone())));
     let lost = world.continue_from_backup();
@@ -199,7 +201,8 @@ fn a_renaming_survives_although_a_returning_member_has_repeated_the_old_title() 
 /// through the send queue, long after the backup.
 fn leave_pending(world: &World, operation: &ChatOperation, queued: bool) {
     let dir = HomeDir::new(world.stage.path(EVE)).dir();
-    let (eve, cluster) = (Identities::of(&dir).load(None).unwrap(), dir.cluster_ids().unwrap()[0]);
+    let eve = Identities::of(&dir).load(None).unwrap();
+    let cluster = dir.cluster_ids().unwrap()[0];
     Outbox::new(eve.data_file(&cluster, OUTBOX), eve.signer()).store(operation.encode()).unwrap();
     if let (ChatOperation::PostContent { content, .. }, true) = (operation, queued) {
         let text = format!("{}\n1000 {}", hex::encode(operation.encode()), Digest::of(content).to_hex());

@@ -80,8 +80,8 @@ impl Signer {
         else {
             return Ok(Self::Unknown);
         };
-        let (key, naming) =
-            (record.successor_key, MigrationCertificate::naming(found.latest.lineage.first()));
+        let key = record.successor_key;
+        let naming = MigrationCertificate::naming(found.latest.lineage.first());
         let bytes = record.committee.domain().signing_bytes(naming.kind(), &naming.digest());
         if !Verifier::default().verify_one(&Check { key, bytes, signature: *signature }) {
             return Ok(Self::Unknown);
@@ -138,8 +138,10 @@ impl Successor {
         if !is_client_only(dir) && !record.approvals.is_empty() {
             return Ok(None);
         }
-        let (signer, is_second_attempt) = (Signer::of(dir, &found)?, record.committee.cluster_id() != own);
-        let (last_block, time) = (record.origin.sequence, record.origin.time);
+        let signer = Signer::of(dir, &found)?;
+        let is_second_attempt = record.committee.cluster_id() != own;
+        let last_block = record.origin.sequence;
+        let time = record.origin.time;
         let seen = dir.origin().number_of(seen::latest(dir, &own));
         let seen_block = Some(seen).filter(|seen| *seen > last_block);
         Ok(Some(Self {

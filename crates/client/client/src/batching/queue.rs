@@ -99,7 +99,8 @@ impl CommandQueues {
         }
         let queue = &mut queue.commands;
         let capacity = limit.min(queue.len());
-        let (mut operations, mut callers) = (Vec::with_capacity(capacity), Vec::with_capacity(capacity));
+        let mut operations = Vec::with_capacity(capacity);
+        let mut callers = Vec::with_capacity(capacity);
         let mut bytes = 0;
         while callers.len() < limit
             && let Some(entry) = queue.first_entry()

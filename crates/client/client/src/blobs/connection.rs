@@ -83,10 +83,12 @@ impl Connection {
             Some(stream) => stream,
             None => self.connect().await?,
         };
-        let (started, is_chunk) = (Instant::now(), frame.len() > BLOB_CHUNK_BYTES);
+        let started = Instant::now();
+        let is_chunk = frame.len() > BLOB_CHUNK_BYTES;
         let spread = self.spreader.spread();
         let sent = if is_chunk && !spread.is_zero() {
-            let (interval, pieces) = (spread / (BLOB_CHUNK_BYTES / PIECE_BYTES) as u32, AtomicU32::new(0));
+            let interval = spread / (BLOB_CHUNK_BYTES / PIECE_BYTES) as u32;
+            let pieces = AtomicU32::new(0);
             let turn = |_| sleep_until(started + interval * pieces.fetch_add(1, Ordering::Relaxed));
             writer.send_paced(&frame, PIECE_BYTES, turn).await
         } else {

@@ -105,7 +105,8 @@ impl BlobDownload {
     /// # Errors
     /// Fails if no replica supplies one of the chunks.
     pub async fn read_to_end(&mut self) -> Result<Vec<u8>, BlobError> {
-        let (first, mut bytes) = (self.next, Vec::new());
+        let first = self.next;
+        let mut bytes = Vec::new();
         for index in first.. {
             let Some(chunk) = self.chunk(index).await? else { break };
             bytes.extend_from_slice(&chunk);

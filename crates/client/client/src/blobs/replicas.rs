@@ -93,8 +93,8 @@ impl Replicas {
             }
             if let Some(best) = self.best() {
                 if best != self.current {
-                    (self.current, self.connection) =
-                        (best, Connection::new(&self.transfer, &self.file, best));
+                    self.current = best;
+                    self.connection = Connection::new(&self.transfer, &self.file, best);
                 }
                 self.chosen_at = Instant::now();
                 return Ok(best);
@@ -118,7 +118,8 @@ impl Replicas {
 
     /// Restarts the retry timeout, and gives the replicas that have failed another chance.
     pub(super) fn record_progress(&mut self) {
-        (self.progressed_at, self.pause) = (Instant::now(), INITIAL_PAUSE);
+        self.progressed_at = Instant::now();
+        self.pause = INITIAL_PAUSE;
         self.forget_failures();
     }
 
@@ -128,7 +129,8 @@ impl Replicas {
             return Err(error);
         }
         tracing::debug!(blob = %self.transfer.id, replica = self.current, %failure, "a blob transfer failed");
-        let (lost, slow) = (self.chosen_at.elapsed(), self.slow_delay());
+        let lost = self.chosen_at.elapsed();
+        let slow = self.slow_delay();
         let candidate = &mut self.candidates[self.current];
         *candidate = Candidate { delay: candidate.delay.max(lost).max(slow), failure: Some(failure) };
         Ok(())
@@ -163,7 +165,8 @@ impl Replicas {
                 .filter(|failure| matches!(failure, Failure::Refused(refusal) if *refusal == kind))
                 .count()
         };
-        let (denied, not_listed) = (count(BlobRefusal::Denied), count(BlobRefusal::Unknown));
+        let denied = count(BlobRefusal::Denied);
+        let not_listed = count(BlobRefusal::Unknown);
         let quorum = self.file.committee.quorum().map_or(usize::MAX, |quorum| quorum.quorum());
         if denied + not_listed >= quorum {
             return Err(if denied > not_listed { BlobError::Denied } else { BlobError::NotFound });

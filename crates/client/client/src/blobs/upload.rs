@@ -129,7 +129,8 @@ impl Uploader {
             let committee = &self.replicas.file().committee;
             if !self.approvals.is_for(committee) {
                 self.approvals = Approvals::new(self.upload.transfer.id, committee);
-                (self.confirmed, self.has_waited) = (BTreeSet::new(), false);
+                self.confirmed = BTreeSet::new();
+                self.has_waited = false;
             }
             let result = self.upload_to(replica).await;
             if let Some(certificate) = self.approvals.certificate()
@@ -185,7 +186,8 @@ impl Uploader {
     }
 
     async fn send_chunk(&mut self, replica: usize, chunk: u32) -> Result<(), Failure> {
-        let (source, manifest) = (Arc::clone(&self.upload.source), Arc::clone(&self.upload.manifest));
+        let source = Arc::clone(&self.upload.source);
+        let manifest = Arc::clone(&self.upload.manifest);
         let reading = tokio::task::spawn_blocking(move || {
             read_chunk(&mut *source.lock().unwrap_or_else(PoisonError::into_inner), &manifest, chunk)
         });

@@ -227,7 +227,8 @@ mod tests {
     fn requests_get_the_nonces_of_the_vectors() {
         let vectors: Vectors = serde_json::from_str(include_str!("../../vectors/outbox.json")).unwrap();
         for Case { name, next, steps } in vectors.cases {
-            let (mut contents, mut standing) = (Contents::default(), NonceStatus { next, asked_s: NOW_S });
+            let mut contents = Contents::default();
+            let mut standing = NonceStatus { next, asked_s: NOW_S };
             for step in steps {
                 match step {
                     Step::Keep(nonces) => {
@@ -263,7 +264,8 @@ mod tests {
         let mut contents = Contents::default();
         keep(&mut contents, &NonceStatus { next: 99, asked_s: NOW_S });
         settle(&mut contents, 99, true);
-        let (on_disk, standing) = (contents.clone(), NonceStatus { next: 4, asked_s: NOW_S + 61 });
+        let on_disk = contents.clone();
+        let standing = NonceStatus { next: 4, asked_s: NOW_S + 61 };
         for nonce in 4..7 {
             assert_eq!(keep(&mut contents, &standing), Some(nonce));
             assert!(contents.settle(contents.entries, Some(nonce), true, standing.asked_s));

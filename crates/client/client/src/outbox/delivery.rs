@@ -66,7 +66,8 @@ impl<'a> Delivery<'a> {
                 };
                 waiting.truncate(at + 1);
             }
-            let (mut in_flight, mut is_window_full) = (Vec::new(), false);
+            let mut in_flight = Vec::new();
+            let mut is_window_full = false;
             for request in waiting {
                 let claim = self.outbox.claim(request.id);
                 match request.nonce {
@@ -231,7 +232,8 @@ impl<'a> Delivery<'a> {
     async fn renumber(&self, request: &WaitingRequest) -> Result<Option<WaitingRequest>, OutboxError> {
         // Connect a new client, because only a newly opened session asks the replicas for its next
         // nonce.
-        let (asked_s, signer) = (now_s(), &self.outbox.signer);
+        let asked_s = now_s();
+        let signer = &self.outbox.signer;
         let fresh = self.client.builder_for_same_cluster().identity(signer.clone()).connect().await?;
         let nonce_status = NonceStatus { next: fresh.next_nonce().await?.0, asked_s };
         let renumbered = self.outbox.update(|contents| contents.renumber(request, &nonce_status, now_s()))?;

@@ -36,7 +36,8 @@ impl Outbox {
     pub(super) fn sign(&self, cluster: &Digest, request: &WaitingRequest) -> Request {
         let signer = &self.signer;
         let domain = Domain::clients(cluster);
-        let (session, nonce) = (signer.public_key(), Nonce(request.nonce.unwrap_or_default()));
+        let session = signer.public_key();
+        let nonce = Nonce(request.nonce.unwrap_or_default());
         // The default is never used, because `Outbox::add` refuses operations that are too long.
         let payload = Blob::new(request.operation.clone()).unwrap_or_default();
         let mut operation = Operation { author: None, query: false, payload };

@@ -115,7 +115,8 @@ async fn requests_of_concurrent_callers_are_sent_in_one_message() {
     let mut callers = JoinSet::new();
     let (begin, mut ready) = oneshot::channel();
     for number in 0..4 {
-        let ((asked, next), client) = (oneshot::channel(), client.clone());
+        let (asked, next) = oneshot::channel();
+        let client = client.clone();
         let is_ready = std::mem::replace(&mut ready, next);
         callers.spawn(async move {
             is_ready.await.unwrap();
@@ -325,7 +326,8 @@ async fn a_lazy_client_keeps_its_commands_until_the_replicas_respond() {
     assert!(client.next_nonce().await.is_err());
     drop(cancelled);
     replicas.state.lock().unwrap().hung.clear();
-    let (first, second) = (first.await.unwrap(), second.await.unwrap());
+    let first = first.await.unwrap();
+    let second = second.await.unwrap();
     assert_eq!([first.answer, second.answer], [answer("ONE"), answer("TWO")]);
     client.ready().await.unwrap();
     let state = replicas.state.lock().unwrap();

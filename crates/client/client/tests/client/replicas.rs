@@ -279,8 +279,11 @@ impl Replicas {
 
 /// Four replicas of which `dead` do not listen.
 pub(crate) fn start(dead: &[u16], liar: Option<u16>) -> Replicas {
-    let (cluster, any) = (Cluster::new(4), SocketAddr::from(([127, 0, 0, 1], 0)));
-    let (mut addresses, mut listeners, mut held) = (Vec::new(), Vec::new(), Vec::new());
+    let cluster = Cluster::new(4);
+    let any = SocketAddr::from(([127, 0, 0, 1], 0));
+    let mut addresses = Vec::new();
+    let mut listeners = Vec::new();
+    let mut held = Vec::new();
     for replica in 0..4u16 {
         if dead.contains(&replica) {
             let socket = TcpSocket::new_v4().unwrap();

@@ -53,7 +53,8 @@ async fn a_watch_asks_by_itself_if_the_replicas_are_full() {
 
 /// Awaits a future while the client's clock runs about a hundred times as fast.
 async fn fast_forward<T>(future: impl Future<Output = T>) -> T {
-    let (mut future, started) = (std::pin::pin!(future), std::time::Instant::now());
+    let mut future = std::pin::pin!(future);
+    let started = std::time::Instant::now();
     loop {
         if let Ok(output) = time::timeout(Duration::from_millis(10), &mut future).await {
             return output;

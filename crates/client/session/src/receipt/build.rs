@@ -59,7 +59,8 @@ impl Receipt {
         replies: Vec<SignaturePart>,
         verify: &V,
     ) -> Self {
-        let (leaf, later) = (&base.payload_leaf, LineagePart::of(lineage));
+        let leaf = &base.payload_leaf;
+        let later = LineagePart::of(lineage);
         let (format, payload_path) = match nested_steps(&base.payload_path, leaf.index) {
             Some(steps) => (NESTED_FORMAT, steps),
             None => (if later.is_some() { LATER_FORMAT } else { FORMAT }, steps(&base.payload_path)),
@@ -152,7 +153,9 @@ fn nested_steps(path: &Path, index: u32) -> Option<Vec<Step>> {
 /// Converts a Merkle path to explicit left and right steps. The leaf's position determines each
 /// sibling's side.
 fn steps(path: &Path) -> Vec<Step> {
-    let (mut at, mut width, mut steps) = (path.index, path.count, Vec::new());
+    let mut at = path.index;
+    let mut width = path.count;
+    let mut steps = Vec::new();
     let mut siblings = path.siblings.iter().map(|sibling| Hex(sibling.0));
     while width > 1 {
         if at % 2 == 1 {

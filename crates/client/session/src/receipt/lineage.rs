@@ -48,6 +48,9 @@ fn epoch_change_proof(proof: &BlockProof) -> Option<EpochChangeProof> {
     let headers = BoundedVec::new(proof.headers.iter().map(HeaderPart::header).collect::<Option<_>>()?)?;
     let votes = BoundedVec::new(proof.commits.iter().map(SignaturePart::pair).collect())?;
     let last: &Header = headers.last()?;
-    let (phase, view, sequence, id) = (Phase::Commit, last.view, last.sequence, last.id());
+    let phase = Phase::Commit;
+    let view = last.view;
+    let sequence = last.sequence;
+    let id = last.id();
     Some(EpochChangeProof { headers, certificate: Certificate { phase, view, sequence, id, votes } })
 }

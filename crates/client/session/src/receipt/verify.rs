@@ -245,7 +245,8 @@ impl Receipt {
 
     /// Returns the root that the operation's Merkle path leads to.
     fn payload_root(&self) -> Result<Digest, ReceiptError> {
-        let (leaf, steps) = (self.payload_leaf(), &self.payload_path[..]);
+        let leaf = self.payload_leaf();
+        let steps = &self.payload_path[..];
         if self.format != NESTED_FORMAT {
             return walk(leaf.digest(), steps);
         }
@@ -286,7 +287,9 @@ impl Receipt {
             answer: answer.digest(),
         };
         let result_root = walk(leaf.digest(), &self.result_path)?;
-        let (sequence, id, weak) = (executed.sequence, executed.id(), keyring.quorum().weak());
+        let sequence = executed.sequence;
+        let id = executed.id();
+        let weak = keyring.quorum().weak();
         // Require exactly `f + 1` signatures, so that the receipt contains no signature that it
         // does not depend on.
         let is_valid = self.replies.len() == weak
@@ -330,7 +333,10 @@ impl BlockProof {
         let (Some(first), Some(last), Some(votes)) = (headers.first(), headers.last(), votes) else {
             return Err(ReceiptError::NotCommitted { quorum });
         };
-        let (phase, view, sequence, id) = (Phase::Commit, last.view, last.sequence, last.id());
+        let phase = Phase::Commit;
+        let view = last.view;
+        let sequence = last.sequence;
+        let id = last.id();
         let certificate = Certificate { phase, view, sequence, id, votes };
         // Require exactly `q` signatures, so that the receipt contains no signature that it does
         // not depend on.

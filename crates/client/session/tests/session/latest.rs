@@ -177,7 +177,8 @@ fn a_liar_that_responds_twice_counts_once() {
 #[test]
 fn query_rounds_end_even_if_replicas_never_agree() {
     let mut asking = Asking::any(Cluster::new(4));
-    let (mut lead, words) = (0, [(0, 10, "a"), (1, 11, "b"), (2, 12, "c")]);
+    let mut lead = 0;
+    let words = [(0, 10, "a"), (1, 11, "b"), (2, 12, "c")];
     while let Some((_, next)) = asked(&asking.answers(lead, &words)).first() {
         assert!(*next > lead);
         lead = *next;

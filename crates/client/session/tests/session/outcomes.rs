@@ -161,7 +161,8 @@ fn partial_results_of_a_multi_operation_request_are_not_an_outcome() {
     let (mut session, request) = two_in_flight(&cluster);
     let block = cluster.applied(&[request]);
     for replica in [0, 3] {
-        let (reply, bundle) = (cluster.reply(replica, &block), cluster.bundle(&block, 0..1));
+        let reply = cluster.reply(replica, &block);
+        let bundle = cluster.bundle(&block, 0..1);
         assert_eq!(bundle.result_root(), Some(reply.body.result_root), "it is true");
         let message = ToClient::Results { reply, hint: Hint::default(), bundle };
         session.on_message(at(1), ReplicaId(replica), message);

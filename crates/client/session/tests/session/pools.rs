@@ -50,7 +50,8 @@ fn one_signature_per_block_and_replica_serves_all_sessions() {
     // A bundle cut in two, and the late words of the other replicas, cost nothing.
     for replica in [0, 1, 2, 3] {
         for part in [0..50, 50..100] {
-            let (reply, bundle) = (cluster.reply(replica, &block), cluster.bundle(&block, part));
+            let reply = cluster.reply(replica, &block);
+            let bundle = cluster.bundle(&block, part);
             let hint = Hint::new(View(0), 500_000, false);
             pool.on_message(at(1), ReplicaId(replica), ToClient::Results { reply, hint, bundle });
         }

@@ -268,7 +268,8 @@ fn a_single_replica_cannot_choose_an_operations_position_in_the_block() {
     let asked: Vec<_> = (1..=6).map(|client| request(&cluster, &key(client), 1, &["enter"])).collect();
     let block = cluster.applied(&asked);
     let mut lie = cluster.parts(0, &[&block], 4, 0);
-    (lie.result_path.index, lie.result_path.count) = (2, 4);
+    lie.result_path.index = 2;
+    lie.result_path.count = 4;
     let [first, second] = [1, 2].map(|replica| cluster.parts(replica, &[&block], 2, 0));
     assert!(build(&cluster, &[lie.clone(), first.clone()]).is_err());
     let receipt = build(&cluster, &[lie, first, second]).unwrap();

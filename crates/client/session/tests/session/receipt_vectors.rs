@@ -27,7 +27,8 @@ const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../testing/vec
 const RUN_MIN: usize = 200;
 
 fn verdict(case: &Case) -> Option<ProvenOperation> {
-    let (known, receipt) = (lineage_in(&case.committee).ok()?, Receipt::from_json(&case.receipt).ok()?);
+    let known = lineage_in(&case.committee).ok()?;
+    let receipt = Receipt::from_json(&case.receipt).ok()?;
     let verdict = receipt.verify_in(&known).ok();
     // A first committee knows as much as its file.
     assert!(!known.proofs().is_empty() || receipt.verify(known.first()).ok() == verdict, "{}", case.about);
@@ -94,7 +95,8 @@ fn written<'a>(earlier: &'a [Case], text: &str, of: impl Fn(&'a Case) -> &'a Str
 
 /// The text in pieces: a string, or a character and how often it is repeated.
 fn pieces(text: &str) -> Vec<Value> {
-    let (mut pieces, mut plain) = (Vec::new(), String::new());
+    let mut pieces = Vec::new();
+    let mut plain = String::new();
     for run in text.chars().collect::<Vec<_>>().chunk_by(|a, b| a == b) {
         if run.len() < RUN_MIN {
             plain.extend(run);

@@ -32,7 +32,8 @@ fn requests_differ_from_another_pools_and_need_no_salt_after_one_window() {
     let mut pool = salted(&cluster, 1, 1);
     let domain = *pool.keyring().client_domain();
     for nonce in 1..=2 * NONCE_WINDOW + 1 {
-        let (own, other) = (increment(&mut pool), increment(&mut salted(&cluster, 2, nonce)));
+        let own = increment(&mut pool);
+        let other = increment(&mut salted(&cluster, 2, nonce));
         assert_eq!((own.body.nonce, other.body.nonce), (Nonce(nonce), Nonce(nonce)));
         assert_ne!(own.digest(), other.digest());
         let checks: Vec<_> =

@@ -167,7 +167,8 @@ fn a_block_that_too_few_replicas_serve_times_out() {
     let mut cluster = Cluster::new(4);
     let chain = chain(&mut cluster, 1);
     let mut follower = follower(&cluster, 1);
-    let (mut now, mut outputs) = (at(0), follower.drain());
+    let mut now = at(0);
+    let mut outputs = follower.drain();
     let gone = SubscriberOutput::Gone(Sequence(9));
     for _ in 0..20 {
         for replica in followed(&outputs) {

@@ -357,7 +357,8 @@ fn a_session_is_ready_once_a_quorum_reports_its_nonce_whatever_liars_claim() {
             }
             assert_eq!(session.next_nonce(), None, "the others get a moment to answer");
             session.tick(at(300));
-            let (least, most) = (Nonce(10 + u64::from(liars)), Nonce(9 + u64::from(quorum)));
+            let least = Nonce(10 + u64::from(liars));
+            let most = Nonce(9 + u64::from(quorum));
             let next = session.next_nonce().unwrap();
             assert!((least..=most).contains(&next), "{n} replicas, {claim} claimed: {next:?}");
         }

@@ -67,7 +67,8 @@ impl Admission {
                 self.start(flow.1, copy.request, Start::Bypass);
             }
             let session = self.sessions.get(&key);
-            let (seen, copier) = (session.seen.max(nonce), Some(flow.1));
+            let seen = session.seen.max(nonce);
+            let copier = Some(flow.1);
             self.sessions.set(key, Session { seen, copier, ..session });
             if index == 0 {
                 self.reschedule(now, flow);

@@ -45,7 +45,8 @@ fn run(cluster: &mut Cluster, users: &mut Users, attackers: &mut Repeaters, ms: 
 fn capacity(policy: Policy, network_us: u64, in_flight: usize) -> u64 {
     let cluster = &mut Cluster::new(policy);
     let mut users = Users::connect(cluster, 0..1_024, 100);
-    (cluster.network_us, users.in_flight_max) = (network_us, in_flight);
+    cluster.network_us = network_us;
+    users.in_flight_max = in_flight;
     run(cluster, &mut users, &mut Repeaters::default(), 2_000);
     run(cluster, &mut users, &mut Repeaters::default(), 3_000).per_second
 }
@@ -54,7 +55,8 @@ fn capacity(policy: Policy, network_us: u64, in_flight: usize) -> u64 {
 /// latency is normal two seconds afterwards.
 #[allow(clippy::print_stdout, reason = "the manual quotes these figures")]
 fn withstands(policy: Policy, attack: Attack) -> bool {
-    let (cluster, nobody) = (&mut Cluster::new(policy), &mut Repeaters::default());
+    let cluster = &mut Cluster::new(policy);
+    let nobody = &mut Repeaters::default();
     let mut users = Users::connect(cluster, 0..64, USUAL_PER_MS);
     let usual = run(cluster, &mut users, nobody, 2_500);
     let (baseline, attacked) = if let Attack::Overload(sessions) = attack {
@@ -75,7 +77,8 @@ fn withstands(policy: Policy, attack: Attack) -> bool {
         (usual.per_second, attacked)
     };
     run(cluster, &mut users, nobody, 2_000);
-    let (after, kept) = (run(cluster, &mut users, nobody, 250), attacked.per_second * 100 / baseline);
+    let after = run(cluster, &mut users, nobody, 250);
+    let kept = attacked.per_second * 100 / baseline;
     let medians_ms = [&usual, &attacked, &after].map(|period| period.median_us / MS);
     println!(
         "{attack:?}: kept {kept} % of {baseline}/s, median {medians_ms:?} ms, {} signatures per 100 requests, \

@@ -40,7 +40,8 @@ fn connection_of(session: usize) -> u64 {
 
 impl Users {
     pub(crate) fn connect(cluster: &mut Cluster, numbers: Range<usize>, per_ms: usize) -> Self {
-        let (first, sockets) = (numbers.start, BTreeMap::new());
+        let first = numbers.start;
+        let sockets = BTreeMap::new();
         let sessions = numbers.map(|_| Session { window: WINDOW_MIN, ..Session::default() }).collect();
         let mut users =
             Self { per_ms, in_flight_max: 64, latencies_us: Vec::new(), first, sessions, next: 0, sockets };
@@ -63,7 +64,8 @@ impl Users {
             let Some(session) = self.sessions.get_mut(number.wrapping_sub(self.first)) else { continue };
             self.latencies_us.extend(session.sent.pop_front().map(|(_, intended, _)| now.since(intended)));
             if is_crowded && now.since(session.shrunk_at) >= 200 * MS {
-                (session.window, session.shrunk_at) = ((session.window / 2).max(WINDOW_MIN), now);
+                session.window = (session.window / 2).max(WINDOW_MIN);
+                session.shrunk_at = now;
             } else if !is_crowded {
                 session.window = (session.window + 1).min(self.in_flight_max.max(WINDOW_MIN));
             }

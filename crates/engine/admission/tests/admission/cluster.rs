@@ -178,7 +178,8 @@ impl Cluster {
     fn start_turns(&mut self, id: usize) {
         let relay_after_us = if id == self.leader { 0 } else { self.relay_after_us() };
         let replica = &mut self.replicas[id];
-        let (pooled, unexecuted) = (replica.pool.len(), replica.unexecuted);
+        let pooled = replica.pool.len();
+        let unexecuted = replica.unexecuted;
         replica.admission.on_load(Load {
             pooled,
             unexecuted,
@@ -199,7 +200,8 @@ impl Cluster {
     }
 
     fn relay(&mut self, id: usize) {
-        let (now, after_us) = (self.now, self.relay_after_us());
+        let now = self.now;
+        let after_us = self.relay_after_us();
         let Replica { pool, relays, .. } = &mut self.replicas[id];
         self.has_suspected_leader |= relays.values().any(|since| now.since(*since) > VIEW_TIMEOUT_US);
         let is_due = |(name, since): &(&Name, &Instant)| {
@@ -248,7 +250,8 @@ impl Cluster {
         let mut used_us = 0;
         while let Some((cost_us, _)) = self.replicas[id].threads[thread].front_mut() {
             let part_us = (slice_us - used_us).min(*cost_us);
-            (*cost_us, used_us) = (*cost_us - part_us, used_us + part_us);
+            *cost_us = *cost_us - part_us;
+            used_us = used_us + part_us;
             let finished = self.replicas[id].threads[thread].pop_front_if(|(cost_us, _)| *cost_us == 0);
             let Some((_, job)) = finished else { break };
             self.finish(id, job);
@@ -257,7 +260,8 @@ impl Cluster {
     }
 
     fn finish(&mut self, id: usize, job: Job) {
-        let (now, replica) = (self.now, &mut self.replicas[id]);
+        let now = self.now;
+        let replica = &mut self.replicas[id];
         match job {
             Job::Nothing => {}
             Job::Verify(connection, turn) => {

@@ -86,7 +86,8 @@ fn a_follower_forwards_large_requests_unless_its_execution_is_far_behind() {
 #[test]
 fn the_window_grows_between_distant_replicas_but_not_when_load_slows_the_commits() {
     for (unloaded_us, expected) in [(SECOND, 96), (MS, 32)] {
-        let (mut admission, mut count) = (leader(), 0);
+        let mut admission = leader();
+        let mut count = 0;
         (0..10).for_each(|session| send_large(&mut admission, session, 2..130, MANY_OPERATIONS));
         admission.on_load(Load { commit_us: unloaded_us, ..IDLE });
         for round in 1..=8 {

@@ -62,7 +62,8 @@ fn range(
         return Err(EarlyExit::Invalid("C5: the certificate is not for the range's last block"));
     }
     for (pair, id) in blocks.windows(2).zip(&ids) {
-        let (parent, child) = (&pair[0].header.body, &pair[1].header.body);
+        let parent = &pair[0].header.body;
+        let child = &pair[1].header.body;
         if child.parent != *id || child.sequence.0 != parent.sequence.0.saturating_add(1) {
             return Err(EarlyExit::Invalid("C5: the range's blocks do not form a chain"));
         }
@@ -82,7 +83,8 @@ fn range(
 
 fn manifest(gather: &mut SignatureCollector<'_>, snapshot: &Snapshot) -> Result<(), EarlyExit> {
     // C6, C8: never accept a snapshot without its checkpoint certificate.
-    let (certificate, body) = (&snapshot.certificate, &snapshot.header.body);
+    let certificate = &snapshot.certificate;
+    let body = &snapshot.header.body;
     if body.sequence != certificate.sequence || body.id() != certificate.id {
         return Err(EarlyExit::Invalid("C6: the header does not match the checkpoint"));
     }

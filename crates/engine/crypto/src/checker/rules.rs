@@ -85,7 +85,8 @@ pub(super) fn header_as(
 /// crash-tolerant mode, whoever the sender is, because a single replica could otherwise hand the
 /// cluster over to outsiders.
 fn change(gather: &mut SignatureCollector<'_>, header: &Header) -> Result<(), EarlyExit> {
-    let (committee, former_keys) = (gather.keyring.committee(), &gather.base.former_keys);
+    let committee = gather.keyring.committee();
+    let former_keys = &gather.base.former_keys;
     let checks = SignedChange::of(header)
         .and_then(|control| checks_of_signed_change(gather.scheme, committee, former_keys, &control).ok())
         .ok_or(EarlyExit::Invalid(Rejected::INVALID_CHANGE))?;
@@ -154,7 +155,8 @@ fn is_claimed(
 }
 
 fn view_change(gather: &mut SignatureCollector<'_>, change: &ViewChange) -> Result<(), EarlyExit> {
-    let (keyring, head) = (gather.keyring, &change.head.body);
+    let keyring = gather.keyring;
+    let head = &change.head.body;
     if !head.is_allowed() {
         let check = keyring.check_signed(&change.head);
         return Err(forbidden_body(
@@ -177,7 +179,8 @@ fn view_change(gather: &mut SignatureCollector<'_>, change: &ViewChange) -> Resu
 }
 
 fn new_view(gather: &mut SignatureCollector<'_>, opening: &NewView) -> Result<(), EarlyExit> {
-    let (keyring, body) = (gather.keyring, &opening.signed.body);
+    let keyring = gather.keyring;
+    let body = &opening.signed.body;
     if !body.is_allowed(keyring.quorum()) {
         let check = keyring.check_signed(&opening.signed);
         let evidence = Evidence::NewView(Box::new(opening.signed.clone()));

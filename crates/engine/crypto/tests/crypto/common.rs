@@ -98,7 +98,8 @@ impl World {
     }
 
     pub fn vote(&self, phase: Phase, header: &Header, replica: u16) -> Signed<Vote> {
-        let (view, sequence) = (header.view, header.sequence);
+        let view = header.view;
+        let sequence = header.sequence;
         self.sign(Vote { phase, view, sequence, id: header.id(), replica: ReplicaId(replica) })
     }
 
@@ -170,7 +171,8 @@ impl World {
 
     pub fn checkpoint(&self, header: &Header) -> CheckpointCertificate {
         let state_root = Digest::of(b"state");
-        let (sequence, id) = (header.sequence, header.id());
+        let sequence = header.sequence;
+        let id = header.id();
         let vote =
             |r| self.sign(CheckpointVote { sequence, id, state_root, replica: ReplicaId(r) }).signature;
         let votes = [1, 2, 3].map(|r| (ReplicaId(r), vote(r)));

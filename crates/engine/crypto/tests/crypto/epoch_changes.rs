@@ -63,14 +63,18 @@ fn final_block(by: &Committee, control: &SignedChange) -> Header {
 }
 
 fn above(by: &Committee, parent: &Header) -> Header {
-    let (view, sequence) = (parent.view.next(), parent.sequence.next());
-    let (leader, time) = (by.leader(view).unwrap(), parent.time.next());
+    let view = parent.view.next();
+    let sequence = parent.sequence.next();
+    let leader = by.leader(view).unwrap();
+    let time = parent.time.next();
     Header { view, sequence, leader, time, parent: parent.id(), control: None, ..parent.clone() }
 }
 
 fn certified(by: &Committee, phase: Phase, headers: &[Header]) -> EpochChangeProof {
     let last = headers.last().unwrap();
-    let (view, sequence, id) = (last.view, last.sequence, last.id());
+    let view = last.view;
+    let sequence = last.sequence;
+    let id = last.id();
     let votes = BoundedVec::truncated(votes(by, |replica| Vote { phase, view, sequence, id, replica }));
     let certificate = Certificate { phase, view, sequence, id, votes };
     EpochChangeProof { headers: BoundedVec::truncated(headers.to_vec()), certificate }
@@ -188,7 +192,8 @@ impl Vectors {
     fn of_proofs(&mut self) {
         let four = first(Mode::Byzantine, 4);
         let final_block = final_block(&four, &control(&four, change(Mode::Byzantine, &[0], &[5])));
-        let (next, one) = (four.after(&final_block).unwrap(), above(&four, &final_block));
+        let next = four.after(&final_block).unwrap();
+        let one = above(&four, &final_block);
         let commit = |headers: &[&Header]| {
             certified(&four, Phase::Commit, &headers.iter().copied().cloned().collect::<Vec<_>>())
         };
@@ -206,7 +211,8 @@ impl Vectors {
         case("payload in it", commit(&[&Header { batches, ..final_block.clone() }]), "Change(Misplaced");
         let usurped = Header { leader: ReplicaId(1), ..final_block.clone() };
         case("not of its view's leader", commit(&[&usurped]), "NoChain");
-        let (good, alone) = (commit(&[&final_block]), std::slice::from_ref(&final_block));
+        let good = commit(&[&final_block]);
+        let alone = std::slice::from_ref(&final_block);
         case("no header", EpochChangeProof { headers: BoundedVec::default(), ..good.clone() }, "NoChain");
         let certificate = commit(&[&one]).certificate;
         case("COMMITs for another block", EpochChangeProof { certificate, ..good.clone() }, "NoChain");
@@ -268,7 +274,8 @@ fn the_largest_changes_fit_into_a_header() {
 // H20, Scenario 66
 #[test]
 fn conflicting_final_blocks_are_not_followed_and_their_common_signers_are_reported() {
-    let (verifier, four) = (Verifier::default(), first(Mode::Byzantine, 4));
+    let verifier = Verifier::default();
+    let four = first(Mode::Byzantine, 4);
     let replace = |place, seed| change(Mode::Byzantine, &[place], &[seed]);
     let real = line(&four, &[replace(0, 5), replace(1, 6), replace(2, 7)]);
     let other = line(&four, &[replace(0, 5), replace(3, 8)]).remove(1);
@@ -316,7 +323,8 @@ fn a_membership_change_is_verified_even_from_a_trusted_leader() {
 // H41, H42
 #[test]
 fn only_the_proof_of_a_version_2_change_certifies_a_state() {
-    let (first, root) = (first(Mode::Byzantine, 4), Some(Digest([5; 32])));
+    let first = first(Mode::Byzantine, 4);
+    let root = Some(Digest([5; 32]));
     let older = change(Mode::Byzantine, &[3], &[5]);
     for (change, expected) in [(older.clone().certifying_state(), root), (older, None)] {
         assert_eq!(change.deadline(), EXPIRES);

@@ -28,7 +28,9 @@ fn successor_of(record: &HandoverRecord) -> Committee {
 
 #[test]
 fn only_the_named_successor_can_continue_a_cluster() {
-    let (world, chosen, verifier) = (World::new(), key(70), Verifier::default());
+    let world = World::new();
+    let chosen = key(70);
+    let verifier = Verifier::default();
     let (record, _) = record(&world, &chosen);
     assert_eq!(handover_record_error(&verifier, &record), None);
     let successor = successor_of(&record);
@@ -51,7 +53,9 @@ fn only_the_named_successor_can_continue_a_cluster() {
 // Every replica has the certificates of all checkpoints, and could otherwise name itself.
 #[test]
 fn a_checkpoint_certificate_alone_authorises_no_successor() {
-    let (world, thief, verifier) = (World::new(), key(70), Verifier::default());
+    let world = World::new();
+    let thief = key(70);
+    let verifier = Verifier::default();
     let (honest, _) = record(&world, &key(72));
     let mut stolen = HandoverRecord { successor_key: thief.public_key(), ..honest.clone() };
     assert!(handover_record_error(&verifier, &stolen).is_some(), "the members agreed to another key");
@@ -67,10 +71,12 @@ fn a_checkpoint_certificate_alone_authorises_no_successor() {
 
 #[test]
 fn a_snapshot_head_must_match_the_signed_handover() {
-    let (world, verifier) = (World::new(), Ed25519::generate().unwrap());
+    let world = World::new();
+    let verifier = Ed25519::generate().unwrap();
     let (record, header) = record(&world, &key(70));
     let buckets = BoundedVec::default();
-    let (application, earlier) = (Blob::default(), Handovers::default());
+    let application = Blob::default();
+    let earlier = Handovers::default();
     let head = SnapshotHead { application, record, header, buckets, earlier };
     assert_eq!(snapshot_head_error(&verifier, &head), None);
     let mut other = head.clone();

@@ -68,7 +68,8 @@ proptest! {
         splice in any::<prop::sample::Index>(),
         junk in prop::collection::vec(any::<u8>(), 0..64),
     ) {
-        let (a, b) = (&FRAMES[frame], &FRAMES[other]);
+        let a = &FRAMES[frame];
+        let b = &FRAMES[other];
         let mut bytes = a[..cut.index(a.len())].to_vec();
         bytes.extend(&junk);
         bytes.extend(&b[splice.index(b.len())..]);

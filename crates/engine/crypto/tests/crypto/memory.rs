@@ -14,11 +14,13 @@ use outvote_types::{BoundedVec, Digest, Message, PublicKey, ReplicaId, Signature
 #[test]
 fn valid_signatures_need_one_batch_equation_and_many_invalid_ones_need_few() {
     let check = |number: u8| {
-        let (signer, bytes) = (key(number % 16 + 1), [number; 65]);
+        let signer = key(number % 16 + 1);
+        let bytes = [number; 65];
         Check { key: signer.public_key(), bytes, signature: signer.sign_bytes(&bytes) }
     };
     let good: Vec<Check> = (0..64).map(check).collect();
-    let (mut one_bad, mut bad) = (good.clone(), good.clone());
+    let mut one_bad = good.clone();
+    let mut bad = good.clone();
     one_bad[20].signature.0[40] ^= 1;
     bad.iter_mut().for_each(|check| check.signature.0[40] ^= 1);
     let verifier = Verifier::default();
@@ -48,7 +50,8 @@ fn the_key_cache_is_bounded() {
     });
     // A key takes about 200 bytes. There are two tables, each with up to twice as many places as
     // keys.
-    let (least, most) = (KEY_CACHE_MAX * 190, 2 * 2 * KEY_CACHE_MAX * 210);
+    let least = KEY_CACHE_MAX * 190;
+    let most = 2 * 2 * KEY_CACHE_MAX * 210;
     let bytes = usize::try_from(kept.bytes_current).unwrap();
     assert!((least..most).contains(&bytes), "{bytes} bytes are kept");
 }

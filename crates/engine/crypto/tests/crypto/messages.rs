@@ -198,7 +198,8 @@ fn a_forbidden_message_is_evidence_only_if_it_is_signed() {
 fn nothing_that_a_correct_replica_may_do_is_evidence() {
     // X3: votes repeated, both rounds of one slot, votes of other slots and views.
     let world = World::new();
-    let (one, two) = (world.header(0, 1, Digest::ZERO, &[]).body, world.header(0, 2, Digest::ZERO, &[]).body);
+    let one = world.header(0, 1, Digest::ZERO, &[]).body;
+    let two = world.header(0, 2, Digest::ZERO, &[]).body;
     let later = world.header(4, 1, Digest::ZERO, &[]).body;
     let prepare = world.vote(Phase::Prepare, &one, 1);
     let others = [
@@ -287,7 +288,8 @@ fn a_snapshot_must_have_a_matching_header_and_certificate() {
     // C6, C8: no snapshot is believed without its certificate.
     let world = World::new();
     let blocks = world.chain(2);
-    let (header, other) = (blocks[0].header.clone(), blocks[1].header.clone());
+    let header = blocks[0].header.clone();
+    let other = blocks[1].header.clone();
     let certificate = world.checkpoint(&header.body);
     let good = Snapshot { certificate: certificate.clone(), header, buckets: BoundedVec::default() };
     let reject = |snapshot: Snapshot| {

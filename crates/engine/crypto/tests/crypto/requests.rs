@@ -46,7 +46,8 @@ fn a_bad_request_invalidates_only_its_batch() {
 #[test]
 fn only_the_bad_requests_of_a_relay_are_dropped() {
     let world = World::new();
-    let (good, mut bad) = (world.request(9, 1, b"a"), world.request(8, 1, b"b"));
+    let good = world.request(9, 1, b"a");
+    let mut bad = world.request(8, 1, b"b");
     bad.body = RequestBody { nonce: Nonce(2), ..(*bad.body).clone() }.into();
     let nothing = BoundedVec::default();
     let empty = RequestBody { operations: nothing, ..(*world.request(7, 1, b"c").body).clone() };

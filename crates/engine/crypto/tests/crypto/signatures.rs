@@ -110,7 +110,8 @@ fn the_latest_headers_stay_cached_after_their_signatures_are_evicted() {
     let headers: Vec<SignedHeader> = (1..=40).map(header).collect();
     // By turns they come in a proposal and beside a vote.
     for pair in headers.chunks(2) {
-        let (prepare, header) = (world.vote(Phase::Prepare, &pair[0].body, 0), pair[0].clone());
+        let prepare = world.vote(Phase::Prepare, &pair[0].body, 0);
+        let header = pair[0].clone();
         let propose = Propose { prepare, header, batches: BoundedVec::default() };
         assert!(checker.check(Message::Propose(Box::new(propose))).is_ok());
         assert!(checker.check(world.echo(&pair[1], 1)).is_ok());
@@ -132,7 +133,8 @@ fn the_latest_headers_stay_cached_after_their_signatures_are_evicted() {
 // M7
 #[test]
 fn the_cache_key_of_a_signature_depends_on_its_kind_and_body() {
-    let (bytes, signature) = ([0x5a; 65], Signature([0xa5; 64]));
+    let bytes = [0x5a; 65];
+    let signature = Signature([0xa5; 64]);
     let mut names = BTreeSet::from([cache_key_of_signature(&bytes, &signature)]);
     // What all signed bytes of a committee begin with says nothing.
     for bit in 32 * 8..65 * 8 {

@@ -18,7 +18,8 @@ fn small_order_encodings() -> Vec<[u8; 32]> {
     let mut all: Vec<[u8; 32]> = EIGHT_TORSION.iter().map(|point| point.compress().0).collect();
     let with = |first: u8, rest: u8, last: u8| {
         let mut bytes = [rest; 32];
-        (bytes[0], bytes[31]) = (first, last);
+        bytes[0] = first;
+        bytes[31] = last;
         bytes
     };
     all.extend([with(1, 0, 0x80), with(0xec, 0xff, 0xff)]);
@@ -50,7 +51,8 @@ fn honest(seed: u8, byte: u8) -> Check {
 
 /// A signature over `bytes` by secret `a` whose key and commitment carry these torsion parts.
 fn crafted(a: u64, key_torsion: EdwardsPoint, commitment_torsion: EdwardsPoint, bytes: [u8; 65]) -> Check {
-    let (a, r) = (Scalar::from(a), Scalar::from(987_654_321u64));
+    let a = Scalar::from(a);
+    let r = Scalar::from(987_654_321u64);
     let key = (ED25519_BASEPOINT_POINT * a + key_torsion).compress().0;
     let commitment = (ED25519_BASEPOINT_POINT * r + commitment_torsion).compress().0;
     let hash = Sha512::new().chain_update(commitment).chain_update(key).chain_update(bytes).finalize();
@@ -169,7 +171,8 @@ fn one_changed_bit_invalidates_a_signature_alone_and_in_a_batch() {
     for seed in 1..=200 {
         // One bit of the signature, of what is signed or of the key is another.
         let good = honest(seed, seed ^ 0x55);
-        let (mut bad, bit) = (good.clone(), usize::from(seed) * 31 % (64 * 8));
+        let mut bad = good.clone();
+        let bit = usize::from(seed) * 31 % (64 * 8);
         match seed % 4 {
             0 => bad.bytes[bit / 8] ^= 1 << (bit % 8),
             1 => bad.key.0[bit / 16] ^= 1 << (bit % 8),
@@ -215,13 +218,16 @@ fn each_bad_signature_is_found_wherever_it_hides_in_a_batch() {
 fn errors_that_cancel_each_other_do_not_pass_as_a_batch() {
     // The sum of the two equations holds when s moves from one signature to the other; random
     // coefficients notice.
-    let (mut a, mut b) = (honest(1, 1), honest(1, 2));
+    let mut a = honest(1, 1);
+    let mut b = honest(1, 2);
     let scalar = |check: &Check| {
         let mut s = [0; 32];
         s.copy_from_slice(&check.signature.0[32..]);
         Option::<Scalar>::from(Scalar::from_canonical_bytes(s)).unwrap()
     };
-    let (one, s_a, s_b) = (Scalar::ONE, scalar(&a), scalar(&b));
+    let one = Scalar::ONE;
+    let s_a = scalar(&a);
+    let s_b = scalar(&b);
     a.signature.0[32..].copy_from_slice(&(s_a + one).to_bytes());
     b.signature.0[32..].copy_from_slice(&(s_b - one).to_bytes());
     // Two alone would be judged one by one.
@@ -276,7 +282,8 @@ fn small_order_and_non_canonical_keys_are_rejected() {
     // The second form of a number below 19, with either sign.
     for (first, last) in (0xed..=0xff).flat_map(|first| [(first, 0x7f), (first, 0xff)]) {
         let mut bytes = [0xff; 32];
-        (bytes[0], bytes[31]) = (first, last);
+        bytes[0] = first;
+        bytes[31] = last;
         assert!(!is_usable_key(&PublicKey(bytes)));
         assert!(!is_usable_by_its_bytes(&PublicKey(bytes)));
     }
@@ -293,7 +300,8 @@ fn small_order_and_non_canonical_keys_are_rejected() {
         [(0xec, 0xff, 0x7f), (0xed, 0xfe, 0x7f), (0xff, 0xff, 0x7e), (5, 7, 0x7f), (5, 7, 0xff)]
     {
         let mut bytes = [middle; 32];
-        (bytes[0], bytes[31]) = (first, last);
+        bytes[0] = first;
+        bytes[31] = last;
         // 2^255 - 20 is the `y` of a point of small order.
         assert_eq!(is_usable_by_its_bytes(&PublicKey(bytes)), first != 0xec, "{first} {middle} {last}");
     }

@@ -32,7 +32,8 @@ fn small_order() -> Vec<[u8; 32]> {
         (0xed, 0xff, 0xff),
     ] {
         let mut bytes = [rest; 32];
-        (bytes[0], bytes[31]) = (first, last);
+        bytes[0] = first;
+        bytes[31] = last;
         all.push(bytes);
     }
     all
@@ -75,7 +76,8 @@ impl Crafted {
         Scalar::from(self.r) + k * Scalar::from(self.a)
     }
     fn check(&self, bytes: [u8; 65]) -> Check {
-        let (a, r) = (self.key(), self.commitment());
+        let a = self.key();
+        let r = self.commitment();
         check(a, bytes, r, self.s(challenge(&r, &a, &bytes)).to_bytes())
     }
     /// Whether the equation holds without the cofactor.
@@ -99,7 +101,8 @@ fn message(is_so: impl Fn(&[u8; 65]) -> bool) -> [u8; 65] {
 fn plus_order(s: [u8; 32], times: u8) -> [u8; 32] {
     // The order, little endian.
     let order = hex::decode("edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010").unwrap();
-    let (mut sum, mut carry) = (s, 0u16);
+    let mut sum = s;
+    let mut carry = 0u16;
     for (byte, add) in sum.iter_mut().zip(order) {
         let total = u16::from(*byte) + u16::from(add) * u16::from(times) + carry;
         *byte = total.to_le_bytes()[0];
@@ -129,7 +132,8 @@ fn pairs() -> Vec<Case> {
 /// The twelve kinds of "Taming the many EdDSAs" (Chalkias, Garillot, Nikolaenko), each made anew
 /// over a message of our length.
 fn twelve() -> Vec<Case> {
-    let (none, eighth) = (EIGHT_TORSION[0], EIGHT_TORSION[1]);
+    let none = EIGHT_TORSION[0];
+    let eighth = EIGHT_TORSION[1];
     let mixed = Crafted { a: 7, a_torsion: eighth, r: 11, r_torsion: eighth };
     let cofactorless = message(|bytes| mixed.holds_without_cofactor(bytes));
     let cofactored =
@@ -158,7 +162,8 @@ fn twelve() -> Vec<Case> {
         ("7: s far above the order".into(), lift(14), false),
     ];
     for (at, r) in odd.iter().enumerate() {
-        let (a, canonical) = (honest.key(), point(*r).compress().0);
+        let a = honest.key();
+        let canonical = point(*r).compress().0;
         let s = |r: &[u8; 32]| (challenge(r, &a, &[5; 65]) * Scalar::from(honest.a)).to_bytes();
         cases.push((
             format!("8: odd commitment {at}, hashed as it stands"),
@@ -189,7 +194,8 @@ fn others() -> Vec<Case> {
     for y in 0..19u8 {
         // y + p, for every y that has such a second spelling.
         let mut odd = [0xff; 32];
-        (odd[0], odd[31]) = (0xed + y, 0x7f);
+        odd[0] = 0xed + y;
+        odd[31] = 0x7f;
         let is_point = CompressedEdwardsY(odd).decompress().is_some();
         let is_small = is_point && point(odd).is_small_order();
         let mut other = honest.clone();
@@ -227,7 +233,8 @@ fn others() -> Vec<Case> {
 /// the page meets forgeries that nobody thought of, too.
 fn all() -> Vec<Case> {
     let mut cases = [pairs(), twelve(), others()].concat();
-    let (mut dice, edges) = (Dice(2), cases.iter().map(|(_, check, _)| check.clone()).collect::<Vec<_>>());
+    let mut dice = Dice(2);
+    let edges = cases.iter().map(|(_, check, _)| check.clone()).collect::<Vec<_>>();
     cases.extend((0..300).map(|number| {
         let check = drawn(&mut dice, &edges);
         let valid = reference(&check);
@@ -317,7 +324,8 @@ impl Dice {
 /// An honest signature or a vector, half of them with parts of others or a bit turned.
 fn drawn(dice: &mut Dice, vectors: &[Check]) -> Check {
     let honest = |dice: &mut Dice| {
-        let (seed, bytes) = (dice.below(64) as u8 + 1, [dice.below(256) as u8; 65]);
+        let seed = dice.below(64) as u8 + 1;
+        let bytes = [dice.below(256) as u8; 65];
         Check { key: key(seed).public_key(), bytes, signature: key(seed).sign_bytes(&bytes) }
     };
     let mut check =
@@ -339,8 +347,10 @@ fn drawn(dice: &mut Dice, vectors: &[Check]) -> Check {
 fn random_and_tampered_signatures_get_the_same_verdict_from_every_method() {
     let count: usize = std::env::var(COUNT).ok().and_then(|count| count.parse().ok()).unwrap_or(4_000);
     let vectors: Vec<Check> = read().into_iter().map(|(_, check, _)| check).collect();
-    let (mut dice, verifier) = (Dice(1), Verifier::default());
-    let (mut good, mut left) = (0, count);
+    let mut dice = Dice(1);
+    let verifier = Verifier::default();
+    let mut good = 0;
+    let mut left = count;
     while left > 0 {
         let size = (1 + dice.below(40)).min(left);
         let batch: Vec<Check> = (0..size).map(|_| drawn(&mut dice, &vectors)).collect();

@@ -27,13 +27,17 @@ const _: () = assert!(BUNDLE_BYTES / FIXED_BYTES + MAX_OPERATIONS_PER_REQUEST <=
 /// as necessary. The positions must be ascending and include all operations of each request.
 #[must_use]
 pub fn bundles(block: &ArchivedBlock, positions: &[usize]) -> Vec<Bundle> {
-    let (mut done, mut first, mut end, mut bytes) = (Vec::new(), 0, 0, 0);
+    let mut done = Vec::new();
+    let mut first = 0;
+    let mut end = 0;
+    let mut bytes = 0;
     // Never split a request between bundles, because a client evaluates a request's results
     // together.
     for request in requests_at(block, positions) {
         if bytes >= BUNDLE_BYTES {
             done.extend(bundle(block, &positions[first..end]));
-            (first, bytes) = (end, 0);
+            first = end;
+            bytes = 0;
         }
         let answers = request.iter().filter_map(|position| block.results.get(*position));
         bytes += answers.map(|result| FIXED_BYTES + result.answer.length()).sum::<usize>();
@@ -59,11 +63,13 @@ fn bundle(block: &ArchivedBlock, positions: &[usize]) -> Option<Bundle> {
 }
 
 fn result(block: &ArchivedBlock, request: &[usize]) -> Option<ProvenResult> {
-    let (first, last) = (*request.first()?, *request.last()?);
+    let first = *request.first()?;
+    let last = *request.last()?;
     let results = block.results.get(first..=last)?;
     let ArchivedResult { session, nonce, leaf, .. } = results.first()?;
     let operations = results.iter().map(|result| {
-        let (kind, answer) = (result.leaf.kind, result.answer.clone());
+        let kind = result.leaf.kind;
+        let answer = result.answer.clone();
         OperationOutcome { kind, answer }
     });
     Some(ProvenResult {
@@ -88,7 +94,8 @@ fn paths(block: &ArchivedBlock, positions: &[usize]) -> Option<MultiProof> {
 #[must_use]
 pub fn page(block: &ArchivedBlock, first: usize) -> Vec<StreamedOperation> {
     let requests = requests(block);
-    let (mut operations, mut bytes) = (Vec::new(), 0);
+    let mut operations = Vec::new();
+    let mut bytes = 0;
     for (result, position) in block.results.iter().zip(0u32..).skip(first) {
         if bytes >= BUNDLE_BYTES || operations.len() == MAX_STREAM_PAGE {
             break;

@@ -28,7 +28,8 @@ impl Archive {
     /// Returns the first archived block that is later than `cutoff`, but at most `limit`.
     pub(crate) fn first_after(&self, cutoff: WallTime, limit: Horizon) -> Result<Horizon, ExecutionError> {
         // W1: times increase with the sequence number, which allows a binary search.
-        let (mut low, mut first) = (self.oldest(), limit);
+        let mut low = self.oldest();
+        let mut first = limit;
         while low < first.sequence {
             let sequence = Sequence(low.0.midpoint(first.sequence.0));
             match self.ordered_block(sequence)?.map(|block| block.header.body.time) {

@@ -55,7 +55,8 @@ pub fn read_rows(store: &dyn ArchiveStore, sequence: Sequence) -> Result<Option<
 /// block order.
 #[must_use]
 pub fn ended_rows(requests: impl IntoIterator<Item = (PublicKey, Nonce, Sequence)>) -> Vec<Row> {
-    let (mut ended, mut changes) = (FinishedRequests::default(), Vec::new());
+    let mut ended = FinishedRequests::default();
+    let mut changes = Vec::new();
     for (session, nonce, at) in requests {
         ended.add(session, nonce, at);
     }

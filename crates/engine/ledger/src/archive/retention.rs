@@ -42,11 +42,14 @@ pub(super) fn sweep(
     store: &dyn ArchiveStore,
     floor: PruneBounds,
 ) -> Result<(Vec<Row>, Sequence), ExecutionError> {
-    let (mut changes, mut swept, mut bytes) = (Vec::new(), floor.swept, 0);
+    let mut changes = Vec::new();
+    let mut swept = floor.swept;
+    let mut bytes = 0;
     if swept >= floor.kept {
         return Ok((changes, swept));
     }
-    let (now, end) = (store.snapshot()?, key(floor.kept));
+    let now = store.snapshot()?;
+    let end = key(floor.kept);
     for _ in 0..SWEEP_PAGES_MAX {
         if swept >= floor.kept {
             break;
@@ -66,7 +69,8 @@ pub(super) fn sweep(
 
 /// Returns the deletions for all blocks above `executed`.
 pub(super) fn above(store: &dyn ArchiveStore, executed: Sequence) -> Result<Vec<Row>, ExecutionError> {
-    let (now, mut changes) = (store.snapshot()?, Vec::new());
+    let now = store.snapshot()?;
+    let mut changes = Vec::new();
     let mut next = Some(key(executed.next()).to_vec());
     while let Some(from) = next {
         let page = now.range(BLOCKS, Bound::Included(&from), Bound::Unbounded, PAGE_ROWS)?;

@@ -45,7 +45,9 @@ impl Archive {
         last: Sequence,
         mut has_time: impl FnMut() -> bool,
     ) -> Result<Option<Data>, ExecutionError> {
-        let (mut blocks, mut bytes, mut at) = (Vec::new(), 0, first);
+        let mut blocks = Vec::new();
+        let mut bytes = 0;
+        let mut at = first;
         let mut end: Option<(usize, Certificate)> = None;
         let mut is_all = false;
         while blocks.len() < MAX_BLOCKS_PER_FETCH && (end.is_none() || (at <= last && has_time())) {

@@ -76,6 +76,7 @@ fn withhold(result: &mut ArchivedResult) {
     // The other kinds of result come from the engine, and reveal nothing.
     if result.is_final() {
         result.answer = Answer::refused(WITHHELD[0], WITHHELD[1]);
-        (result.leaf.kind, result.leaf.answer) = (ResultKind::Refused, result.answer.digest());
+        result.leaf.kind = ResultKind::Refused;
+        result.leaf.answer = result.answer.digest();
     }
 }

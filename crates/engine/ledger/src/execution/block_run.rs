@@ -268,8 +268,12 @@ impl BlockRun<'_> {
 
     /// Executes one operation. Returns its result and whether its payload is concealed.
     pub(super) fn apply(&mut self, call: Call<'_>) -> Result<(Answer, bool), ExecutionError> {
-        let (application, room, context) = (self.application, self.room, call.context);
-        let (block, position, author) = (self.sequence, context.position, context.author);
+        let application = self.application;
+        let room = self.room;
+        let context = call.context;
+        let block = self.sequence;
+        let position = context.position;
+        let author = context.author;
         let first_byte = call.operation.payload.first().copied().filter(|_| !call.operation.query);
         if let Some((monitor, block_id)) = self.monitor
             && !monitor.begin_command(&LoggedCommand { block, block_id, position, author, first_byte })
@@ -359,7 +363,9 @@ pub(crate) fn attempt(
 ) -> Result<Attempt, CallError> {
     let Call { context, operation, authorship } = call;
     store.time = context.time;
-    let (faults, entries, is_concealed) = (FaultCell::default(), Cell::new(0), Cell::new(false));
+    let faults = FaultCell::default();
+    let entries = Cell::new(0);
+    let is_concealed = Cell::new(false);
     // A panic leaves the store consistent, because the writes are rolled back below as for any
     // other rejection.
     let outcome = catch_unwind(AssertUnwindSafe(|| {
@@ -419,7 +425,8 @@ pub(super) fn difference(first: (&Writes, &Answer), again: (&Writes, &Answer)) -
 
 /// Returns the first key that two runs wrote differently, or that only one of them wrote.
 fn first_difference<'a>(item: &'a Writes, other: &'a Writes) -> Option<&'a [u8]> {
-    let (mut item, mut other) = (item.rows(), other.rows());
+    let mut item = item.rows();
+    let mut other = other.rows();
     loop {
         match (item.next(), other.next()) {
             (Some(ours), Some(theirs)) if ours == theirs => {}

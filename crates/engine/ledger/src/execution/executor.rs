@@ -248,7 +248,9 @@ impl Executor {
             return Err(ExecutionError::Stopped);
         }
         // Build the full Merkle tree, because each operation's client needs a proof.
-        let (results, tree, alarms) = (run.results, Tree::new(run.leaves), run.alarms);
+        let results = run.results;
+        let tree = Tree::new(run.leaves);
+        let alarms = run.alarms;
         debug_assert_eq!(id, header.id(), "the executed block's ID belongs to this block");
         let is_forced = self.record_declarations(block)? || self.grants_checkpoint_request(block);
         let (executed, is_checkpoint) =
@@ -362,7 +364,8 @@ impl Executor {
         if self.refuse_if_unreadable().is_err() {
             return Ok(None);
         }
-        let (origin, last) = (self.config.origin, self.executed_header().map(|header| &header.body));
+        let origin = self.config.origin;
+        let last = self.executed_header().map(|header| &header.body);
         let now = last.map_or(origin.time, |last| origin.time_of(last.sequence, last.time));
         let earliest = self.store.earliest_timer();
         Ok(self.stop_on_error(earliest)?.map(|(time, _)| if time <= now.next() { WallTime(0) } else { time }))

@@ -237,7 +237,8 @@ impl Executor {
         }
         self.store.backend_mut().set_savepoint()?;
         self.has_savepoint = true;
-        (self.savepoint_at, self.next_savepoint_at) = (Some(self.flushed), None);
+        self.savepoint_at = Some(self.flushed);
+        self.next_savepoint_at = None;
         Ok(())
     }
 

@@ -73,7 +73,9 @@ impl History {
         if self.steps.len() >= STEPS_MAX || self.bytes >= BYTES_MAX {
             return Ok(None);
         }
-        let (operation, members, answer) = (operation.clone(), self.members.clone(), answer.clone());
+        let operation = operation.clone();
+        let members = self.members.clone();
+        let answer = answer.clone();
         let step = Step { context: *context, operation, authorship, members, effect: store.effect(), answer };
         let is_repeated = self.steps.len() < self.repeated_at_once && step.bytes() <= REPEATED_BYTES_MAX;
         let differs = if is_repeated { step.repeat(application, store)? } else { None };

@@ -57,7 +57,9 @@ impl InitialState {
     /// Runs `init` on an empty state. If it fails, replicas report that when they start.
     #[must_use]
     pub fn of(application: &dyn Application) -> Self {
-        let (mut store, faults, is_concealed) = (empty_store(), FaultCell::default(), Cell::new(false));
+        let mut store = empty_store();
+        let faults = FaultCell::default();
+        let is_concealed = Cell::new(false);
         let outcome = catch_unwind(AssertUnwindSafe(|| {
             application.init(&mut host::writer(&mut store, &faults, &is_concealed, None));
         }));

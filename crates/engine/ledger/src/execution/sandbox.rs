@@ -63,7 +63,8 @@ impl<A: Application> Sandbox<A> {
     #[must_use]
     pub fn new(mut application: A) -> Self {
         application.set_write_check(crate::schema::WriteCheck::Reject);
-        let (mut store, initial) = (empty_store(), InitialState::of(&application));
+        let mut store = empty_store();
+        let initial = InitialState::of(&application);
         if let Some(failure) = &initial.failure {
             panic!("the application's `init` failed ({failure})");
         }
@@ -168,7 +169,8 @@ impl<A: Application> Sandbox<A> {
     /// # Panics
     /// Panics in the same cases as [`Sandbox::apply`].
     pub fn advance(&mut self, duration: Duration) -> Vec<Answer> {
-        let (end, mut answers) = (self.context.after(duration), Vec::new());
+        let end = self.context.after(duration);
+        let mut answers = Vec::new();
         while let Some((due, _)) = in_memory(self.store.earliest_timer()).filter(|(due, _)| *due <= end) {
             self.context.time = self.context.time.max(due);
             answers.extend(self.begin_block(0));
@@ -180,8 +182,10 @@ impl<A: Application> Sandbox<A> {
     /// Fires the timers of a block with the current context, and advances the context.
     fn begin_block(&mut self, operations: usize) -> Vec<Answer> {
         let Context { sequence, time, .. } = self.context;
-        (self.context.sequence, self.context.time) = (sequence.next(), time.next());
-        let (mut due, mut answers) = (DueTimers::of_block(sequence, time, operations), Vec::new());
+        self.context.sequence = sequence.next();
+        self.context.time = time.next();
+        let mut due = DueTimers::of_block(sequence, time, operations);
+        let mut answers = Vec::new();
         while let Some((_, context, operation)) = in_memory(due.take(&mut self.store)) {
             answers.push(self.call(Call { context: &context, operation: &operation, authorship: None }));
         }

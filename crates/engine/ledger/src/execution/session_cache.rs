@@ -98,13 +98,15 @@ impl SessionCache {
         if self.sessions.len() > KEPT_MAX || injected_bugs::is_on(Bug::SessionsNotFlushed) {
             self.sessions.clear();
         }
-        (self.kept, self.leaf_bytes) = (self.sessions.len(), 0);
+        self.kept = self.sessions.len();
+        self.leaf_bytes = 0;
     }
 
     /// Discards all cached sessions, because the store's contents have been replaced.
     pub(crate) fn clear(&mut self) {
         self.sessions.clear();
-        (self.kept, self.leaf_bytes) = (0, 0);
+        self.kept = 0;
+        self.leaf_bytes = 0;
     }
 
     /// Returns the approximate memory used by sessions loaded since the last flush.

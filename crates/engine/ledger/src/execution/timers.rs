@@ -27,7 +27,8 @@ pub(super) struct DueTimers {
 impl DueTimers {
     /// `sequence` and `time` are the block's, as the application sees them.
     pub(super) const fn of_block(sequence: Sequence, time: WallTime, operations: usize) -> Self {
-        let (session, author) = (Context::SCHEDULER, Context::SCHEDULER);
+        let session = Context::SCHEDULER;
+        let author = Context::SCHEDULER;
         let next = Context { time, sequence, position: FIRST_TIMER_POSITION, session, author };
         Self { next, timers_left: TIMERS_PER_BLOCK + operations, bytes_left: BYTES_PER_BLOCK }
     }

@@ -51,7 +51,8 @@ impl Contents {
         if to.is_some_and(|to| to <= from) {
             return Pairs::new();
         }
-        let (from, to) = (Key::of(&[from]), to.map(|to| Key::of(&[to])));
+        let from = Key::of(&[from]);
+        let to = to.map(|to| Key::of(&[to]));
         let found = self.newest.range(&from, to.as_ref());
         found.filter_map(|(key, written)| Some((key.to_vec(), written.value.clone()?))).take(limit).collect()
     }
@@ -60,7 +61,8 @@ impl Contents {
         if to <= from {
             return Pairs::new();
         }
-        let (from, to) = (Key::of(&[from]), Key::of(&[to]));
+        let from = Key::of(&[from]);
+        let to = Key::of(&[to]);
         let found = self.newest.range(&from, Some(&to)).rev();
         found.filter_map(|(key, written)| Some((key.to_vec(), written.value.clone()?))).take(limit).collect()
     }

@@ -75,7 +75,9 @@ fn import(
     filter: Option<Filter>,
     mut progress: impl FnMut(u64),
 ) -> Result<(), SnapshotError> {
-    let (mut rows, mut bytes, mut written) = (Vec::new(), 0, 0);
+    let mut rows = Vec::new();
+    let mut bytes = 0;
+    let mut written = 0;
     let mut filtered = filter.map(|filter| (filter, vec![LtHash::default(); STATE_BUCKETS]));
     while let Some((bucket, mut pairs)) = snapshot.next_pairs()? {
         if let Some((filter, sums)) = &mut filtered {
@@ -91,7 +93,8 @@ fn import(
         }
     }
     backend.commit(Writes::of(rows))?;
-    let (mut buckets, mut changed) = (Buckets::default(), BucketSet::default());
+    let mut buckets = Buckets::default();
+    let mut changed = BucketSet::default();
     let sums = filtered.map_or_else(|| snapshot.into_parts().1, |(_, sums)| sums);
     for (sum, bucket) in sums.into_iter().zip(0..=u8::MAX) {
         *buckets.sum_mut(bucket) = sum;

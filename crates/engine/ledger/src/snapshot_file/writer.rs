@@ -59,7 +59,8 @@ pub fn write_snapshot_with(
         bytes += write(to, &(types, Digest::of(types)))?;
     }
     for bucket in 0..=u8::MAX {
-        let (mut after, mut is_last) = (Blob::<MAX_KEY_BYTES>::default(), false);
+        let mut after = Blob::<MAX_KEY_BYTES>::default();
+        let mut is_last = false;
         while !is_last {
             let Data::Bucket { pairs, last, .. } = state.chunk(bucket, &after)? else {
                 return Err(damaged("a chunk is invalid"));

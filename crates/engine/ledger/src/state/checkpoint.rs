@@ -45,7 +45,8 @@ impl PendingCheckpoint {
     /// Completes the checkpoint with a database snapshot taken after its flush became durable.
     pub(crate) fn with(self, snapshot: Box<dyn BackendSnapshot>) -> CheckpointState {
         let Self { header, buckets, state_root } = self;
-        let (is_read, age) = (AtomicBool::new(false), AtomicU32::new(0));
+        let is_read = AtomicBool::new(false);
+        let age = AtomicU32::new(0);
         CheckpointState { header, state_root, buckets, snapshot, is_read, age }
     }
 }
@@ -109,7 +110,9 @@ impl CheckpointState {
         } else {
             layout::just_above(&layout::index(bucket, after))
         };
-        let (mut pairs, mut bytes, mut is_last) = (Vec::new(), 0usize, false);
+        let mut pairs = Vec::new();
+        let mut bytes = 0usize;
+        let mut is_last = false;
         'chunk: while !is_last {
             let keys = self.snapshot.range(&next, Some(&end), KEYS_PER_READ)?;
             is_last = keys.len() < KEYS_PER_READ;
@@ -170,7 +173,8 @@ impl Checkpoints {
     /// Drops all snapshots, and returns what is needed to take the newest one again.
     pub(crate) fn close_all(&mut self) -> Option<PendingCheckpoint> {
         let newest = std::mem::take(&mut self.kept).pop()?;
-        let (header, buckets) = (newest.header.clone(), Arc::clone(&newest.buckets));
+        let header = newest.header.clone();
+        let buckets = Arc::clone(&newest.buckets);
         Some(PendingCheckpoint { header, buckets, state_root: newest.state_root })
     }
 

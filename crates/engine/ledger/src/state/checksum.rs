@@ -50,7 +50,8 @@ impl Store {
             Answer::Done(bytes) => checksum.add_pair(bytes, None),
             Answer::Refused { code, message } => checksum.add_pair(code.as_bytes(), Some(message.as_bytes())),
         }
-        let (positions, overlay) = (&mut self.undo.positions, &self.overlay);
+        let positions = &mut self.undo.positions;
+        let overlay = &self.overlay;
         positions.extend(self.undo.writes.iter().map(|(at, _)| *at));
         positions.sort_unstable_by_key(|at| overlay.get_at(*at).map(|(key, _)| &key[..]));
         positions.dedup();

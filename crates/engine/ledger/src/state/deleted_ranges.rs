@@ -30,7 +30,8 @@ impl DeletedRanges {
         read: impl Fn(&Key, &Key, &mut Page<'_>) -> Result<(), BackendError>,
     ) -> Result<Pairs, BackendError> {
         let mut page = Page::new(from, to, extent);
-        let (mut lower, mut upper) = (from.clone(), to.clone());
+        let mut lower = from.clone();
+        let mut upper = to.clone();
         while lower < upper && !page.is_full() {
             let (is_void, start, end);
             if extent.is_descending {
@@ -85,7 +86,8 @@ impl DeletedRanges {
                 overlapping.map(|(other_start, other_end)| (other_start.clone(), other_end.clone()));
             let Some((other_start, other_end)) = overlapping else { break };
             ranges.remove(&other_start);
-            (start, end) = (start.min(other_start), end.max(other_end));
+            start = start.min(other_start);
+            end = end.max(other_end);
         }
         ranges.insert(start, end);
     }

@@ -36,9 +36,12 @@ impl OverlayEntry {
     /// Creates an unmodified entry for a value read from the backend.
     pub(crate) fn of(key: &Key, current: Option<Value>) -> Self {
         let stored = FormerValue::of(key, current.as_ref());
-        let (folded, bucket) = (stored.clone(), bucket_of(key));
-        let (is_written, is_listed) = (false, false);
-        let (seed, element) = (None, None);
+        let folded = stored.clone();
+        let bucket = bucket_of(key);
+        let is_written = false;
+        let is_listed = false;
+        let seed = None;
+        let element = None;
         Self { current, folded, seed, element, stored, is_written, is_listed, bucket }
     }
 
@@ -105,7 +108,8 @@ impl Change {
     /// Resets the tracking once all changes are hashed and included in a flush. Keeps the
     /// allocations.
     pub(crate) fn clear(&mut self) {
-        (self.bytes, self.writes) = (0, 0);
+        self.bytes = 0;
+        self.writes = 0;
         self.unfolded.clear();
         self.written.clear();
     }

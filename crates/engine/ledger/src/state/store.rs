@@ -74,9 +74,13 @@ impl Store {
     /// `None` if a hash is corrupt.
     pub(crate) fn open(backend: Box<dyn Backend>, memo: HashMemo) -> Result<Option<Self>, BackendError> {
         let Some(buckets) = read_sums(&*backend)? else { return Ok(None) };
-        let (overlay, change) = (KeyMap::default(), Change::default());
-        let (is_in_progress, kept_bytes, changed) = (false, 0, BucketSet::default());
-        let (members, undo) = (None, UndoLog::default());
+        let overlay = KeyMap::default();
+        let change = Change::default();
+        let is_in_progress = false;
+        let kept_bytes = 0;
+        let changed = BucketSet::default();
+        let members = None;
+        let undo = UndoLog::default();
         Ok(Some(Self {
             backend,
             is_in_progress,
@@ -110,7 +114,8 @@ impl Store {
     }
 
     pub(crate) fn set_members(&mut self, members: Members) {
-        (self.members, self.copy) = (Some(Arc::new(members)), None);
+        self.members = Some(Arc::new(members));
+        self.copy = None;
     }
 
     pub(super) fn committee(&self) -> Option<&Members> {
@@ -150,7 +155,8 @@ impl Store {
     /// directly. No flush may be in progress. The caller must then reset the bucket hashes, which
     /// no longer match.
     pub(crate) fn drop_overlay(&mut self) {
-        (self.overlay, self.copy) = (KeyMap::default(), None);
+        self.overlay = KeyMap::default();
+        self.copy = None;
         self.kept_bytes = 0;
         self.change = Change::default();
         self.forget_earliest_timer();
@@ -324,7 +330,8 @@ impl Store {
     fn on_flush_done(&mut self) {
         self.is_in_progress = false;
         if self.kept_bytes > KEPT_BYTES_MAX {
-            (self.kept_bytes, self.copy) = (0, None);
+            self.kept_bytes = 0;
+            self.copy = None;
             let moved = self.overlay.retain(|entry| entry.is_written);
             // Entries that are waiting to be hashed were written after the flush started, so they
             // survive the eviction. Just update their positions, because hashing them all now would

@@ -42,7 +42,8 @@ impl Store {
             return Ok(None);
         }
         // E13: a time in the past must not let a timer overtake those that are already waiting.
-        let (time, id) = (time.max(self.time.next()), last_id.saturating_add(1));
+        let time = time.max(self.time.next());
+        let id = last_id.saturating_add(1);
         self.write_with_undo(&layout::timer_time(id), Some(&encode(&time)))?;
         self.write_with_undo(&layout::queued_timer(time, id), Some(operation))?;
         self.save_timer_counts(&Counts { last_id: id, pending: pending + 1 })?;
@@ -75,7 +76,8 @@ impl Store {
             self.count_timers_of(account, -1)?;
         }
         let queued = layout::queued_timer(decode(time).map_err(|_| damaged())?, id);
-        let (operation, counts) = (self.get(&queued)?.ok_or_else(damaged)?, self.timer_counts()?);
+        let operation = self.get(&queued)?.ok_or_else(damaged)?;
+        let counts = self.timer_counts()?;
         self.write_with_undo(&layout::timer_time(id), None)?;
         self.write_with_undo(&queued, None)?;
         self.save_timer_counts(&Counts { pending: counts.pending.saturating_sub(1), ..counts })?;
@@ -90,7 +92,8 @@ impl Store {
             let extent = Extent { limit: 1, bytes_max: usize::MAX, is_descending: false };
             let first = self.range(&Key::of(&[from]), &Key::of(&[to]), extent)?.pop();
             let earliest = first.map(|(key, _)| layout::timer_in(&key).ok_or_else(damaged));
-            (self.timers.earliest, self.timers.is_known) = (earliest.transpose()?, true);
+            self.timers.earliest = earliest.transpose()?;
+            self.timers.is_known = true;
         }
         Ok(self.timers.earliest)
     }

@@ -28,7 +28,8 @@ impl<T> Ledger<T> {
         if self.executor.interrupted_transfer().is_some() {
             return Ok(None);
         }
-        let (oldest, replica) = (self.archive.oldest(), self.config.me);
+        let oldest = self.archive.oldest();
+        let replica = self.config.me;
         if let Data::Manifest(manifest) = self.executor.serve(&Fetch::Manifest { replica }, oldest)?
             // E23: no program can execute the blocks on both sides of a switch.
             && self.executor.logic.switched_at.is_none_or(|switch| switch <= manifest.certificate.sequence)

@@ -44,7 +44,8 @@ impl DigestSchedule {
 
     /// Records that the digest of the current state has been reported.
     pub(super) const fn on_reported(&mut self, sequence: Sequence) {
-        (self.due, self.shown) = (None, sequence);
+        self.due = None;
+        self.shown = sequence;
     }
 
     pub(super) fn is_due(&self, now: Instant, executor: &mut Executor) -> bool {

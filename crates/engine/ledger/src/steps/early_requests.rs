@@ -53,7 +53,8 @@ impl EarlyRequests {
         // The next nonce of each session in the block that has early requests.
         let mut turns = BTreeMap::new();
         for request in block.batches.iter().flat_map(|batch| batch.requests.iter()) {
-            let (session, nonce) = (request.body.session, request.body.nonce);
+            let session = request.body.session;
+            let nonce = request.body.nonce;
             // A session's first request is never early. If it was deferred by the rate limit (E9),
             // ordering it again at once would not help.
             let is_early = nonce.0 > 1 && put_off.binary_search(&(session, nonce)).is_ok();

@@ -34,7 +34,8 @@ impl<T> Ledger<T> {
     }
 
     pub(super) fn execute(&mut self, ordered: Arc<OrderedBlock>) -> Result<(), ExecutionError> {
-        let (sequence, executed) = (ordered.sequence(), self.executor.executed());
+        let sequence = ordered.sequence();
+        let executed = self.executor.executed();
         if self.executor.interrupted_transfer().is_some() {
             // Drop the block during a state transfer. Consensus delivers it again once the state is
             // installed.
@@ -73,7 +74,8 @@ impl<T> Ledger<T> {
             }
             self.require_savepoint_if_needed();
         }
-        let (epoch, bytes) = (header.epoch, header.block_bytes());
+        let epoch = header.epoch;
+        let bytes = header.block_bytes();
         self.unreported = Some(Unreported { epoch, sequence, bytes, put_off, due });
         let alarms = std::mem::take(&mut result.alarms);
         let block = Arc::new(ArchivedBlock::new(ordered, result));
@@ -83,7 +85,8 @@ impl<T> Ledger<T> {
         }
         self.out.push(Output::Executed(block));
         self.out.extend(alarms.into_iter().map(|alarm| Output::Alarm { sequence, alarm }));
-        (self.last_long_work, self.worked_at) = (Some(LongWork::Block), Some(self.now));
+        self.last_long_work = Some(LongWork::Block);
+        self.worked_at = Some(self.now);
         self.digests.on_executed(self.now);
         // D6: at a checkpoint, return first so that replies go out. The checkpoint's flush may have
         // to wait for the previous flush.
@@ -147,7 +150,8 @@ impl<T> Ledger<T> {
     /// Reports an already executed block again. Consensus redelivers such blocks after it learns of
     /// a state transfer's outcome.
     fn report_again(&mut self, ordered: &OrderedBlock) -> Result<(), ExecutionError> {
-        let (epoch, sequence) = (ordered.epoch(), ordered.sequence());
+        let epoch = ordered.epoch();
+        let sequence = ordered.sequence();
         let Some(block) = self.archive.block(sequence)?.filter(|block| block.id() == ordered.id) else {
             return Ok(());
         };

@@ -18,7 +18,8 @@ impl<T> Ledger<T> {
         let continues = self.executor.interrupted_transfer().is_some() && self.executor.outvoted().is_some();
         let checkpoint = certificate.sequence;
         self.out.push(Output::FetchBegins { checkpoint, repair: repair || continues });
-        let (quorum, me) = (self.config.quorum, self.config.me);
+        let quorum = self.config.quorum;
+        let me = self.config.me;
         let mut transfer = Transfer::new(&self.executor, certificate, repair, quorum, me);
         // Tick immediately to send the first requests. Only then does the transfer have a wake-up
         // time.
@@ -51,7 +52,8 @@ impl<T> Ledger<T> {
                 }
                 TransferOutput::Blame { from, why } => self.out.push(Output::Blame { from, why }),
                 TransferOutput::Done { certificate, header } => {
-                    let (installed, outvoted) = (self.executor.executed(), self.executor.outvoted());
+                    let installed = self.executor.executed();
+                    let outvoted = self.executor.outvoted();
                     self.archive.on_state_installed(installed, outvoted);
                     self.early_checkpoint = EarlyCheckpoint::Unnecessary;
                     self.checkpoint_requests.on_checkpoint(self.now, installed);

@@ -182,7 +182,8 @@ impl FlushSchedule {
     /// Records that the state is durable up to `flushed`, and that `gathered` has accumulated
     /// since.
     fn on_flushed(&mut self, flushed: Sequence, gathered: FlushThresholds) {
-        (self.flushed, self.gathered) = (flushed, gathered);
+        self.flushed = flushed;
+        self.gathered = gathered;
         if self.flushed.0 == self.last_started.0 {
             self.last_flush = self.since_flush();
         } else {
@@ -194,7 +195,8 @@ impl FlushSchedule {
 
     /// Returns the amount executed since the last flush started.
     const fn since_flush(&self) -> ExecutedAmount {
-        let (now, before) = (self.done, self.done_before);
+        let now = self.done;
+        let before = self.done_before;
         ExecutedAmount { blocks: now.blocks - before.blocks, bytes: now.bytes - before.bytes }
     }
 

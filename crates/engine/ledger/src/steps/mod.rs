@@ -202,7 +202,8 @@ impl<T> Ledger<T> {
     /// # Errors
     /// Fails in the same cases as [`step`](Self::step).
     pub fn start(&mut self, now: Instant) -> Result<Vec<Output<T>>, ExecutionError> {
-        (self.now, self.has_started) = (now, true);
+        self.now = now;
+        self.has_started = true;
         if let Some(certificate) = self.executor.interrupted_transfer().cloned() {
             self.fetch_state(certificate, false)?;
         }
@@ -235,7 +236,8 @@ impl<T> Ledger<T> {
     ) -> Result<Vec<Output<T>>, ExecutionError> {
         self.end_block()?;
         self.cancel_rewrite()?;
-        (self.config.me, self.config.quorum) = (me, quorum);
+        self.config.me = me;
+        self.config.quorum = quorum;
         self.flushes.set_turns(turns_of(&self.config));
         self.executor.set_committees(committees);
         self.executor.is_member = quorum.has(me);
@@ -247,7 +249,8 @@ impl<T> Ledger<T> {
         // H17: report the checkpoint at the end of the epoch again, because the previous consensus
         // instance could not vote for it.
         if let Some(state) = self.snapshot(self.executor.executed()) {
-            let (sequence, state_root) = (state.sequence(), state.state_root());
+            let sequence = state.sequence();
+            let state_root = state.state_root();
             self.send_to_consensus(FromLedger::CheckpointTaken { sequence, state_root });
         }
         self.start(self.now)
@@ -259,7 +262,8 @@ impl<T> Ledger<T> {
     /// # Errors
     /// Fails if the database fails. The ledger is then unusable, and the replica must stop (D20).
     pub fn step(&mut self, now: Instant, input: Input<T>) -> Result<Vec<Output<T>>, ExecutionError> {
-        (self.now, self.last_long_work) = (now, None);
+        self.now = now;
+        self.last_long_work = None;
         // Answering a query should neither wait for a flush nor have the flush's time charged to
         // it.
         if !matches!(input, Input::Answer) {
@@ -384,7 +388,8 @@ impl<T> Ledger<T> {
     }
 
     fn report_digest(&mut self) {
-        let (sequence, digest) = (self.executor.executed(), self.executor.state_digest());
+        let sequence = self.executor.executed();
+        let digest = self.executor.state_digest();
         self.digests.on_reported(sequence);
         self.out.push(Output::Digest { sequence, digest });
     }
@@ -396,7 +401,8 @@ impl<T> Ledger<T> {
             && let Some(state) = self.snapshot(*checkpoint)
             && let Ok(bucket) = u8::try_from(*bucket)
         {
-            let (state, after) = (Arc::clone(state), after.clone());
+            let state = Arc::clone(state);
+            let after = after.clone();
             self.out.push(Output::ReadState { to, state, bucket, after });
             return Ok(());
         }

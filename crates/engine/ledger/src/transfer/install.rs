@@ -79,8 +79,10 @@ impl Executor {
             // transfer keeps its original savepoint.
             Purpose::CatchUp if self.installing.is_none() => {
                 self.store.backend_mut().set_savepoint()?;
-                (self.has_savepoint, self.is_savepoint_temporary) = (true, false);
-                (self.savepoint_at, self.next_savepoint_at) = (None, None);
+                self.has_savepoint = true;
+                self.is_savepoint_temporary = false;
+                self.savepoint_at = None;
+                self.next_savepoint_at = None;
             }
             Purpose::CatchUp => {}
             Purpose::Repair => self.drop_savepoint()?,
@@ -181,7 +183,8 @@ impl Executor {
         self.set_executed(executed);
         self.reread_logic()?;
         self.installing = None;
-        (self.is_installed, self.outvoted) = (true, outvoted);
+        self.is_installed = true;
+        self.outvoted = outvoted;
         if self.has_savepoint {
             // Each bucket rewrote pages all over the key space, and the savepoint kept every
             // version of them. Only now is there neither a savepoint nor a snapshot.
@@ -197,7 +200,8 @@ impl Executor {
     }
 
     pub(crate) fn drop_savepoint(&mut self) -> Result<(), BackendError> {
-        (self.savepoint_at, self.next_savepoint_at) = (None, None);
+        self.savepoint_at = None;
+        self.next_savepoint_at = None;
         self.is_savepoint_temporary = false;
         if std::mem::take(&mut self.has_savepoint) {
             self.store.backend_mut().delete_savepoint()?;

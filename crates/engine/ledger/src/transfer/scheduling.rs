@@ -79,7 +79,8 @@ impl Transfer {
     pub(super) fn bucket_fetch(&self, at: usize, checkpoint: Sequence) -> Option<TransferOutput> {
         let peer = &self.peers[at];
         let Some(Task::Bucket { assembly, .. }) = &peer.task else { return None };
-        let (bucket, after) = (u16::from(assembly.piece.bucket), assembly.after());
+        let bucket = u16::from(assembly.piece.bucket);
+        let after = assembly.after();
         let fetch = Fetch::Bucket { checkpoint, bucket, after, replica: self.me };
         Some(TransferOutput::Fetch { to: peer.id, fetch })
     }

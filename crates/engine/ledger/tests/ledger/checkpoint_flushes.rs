@@ -15,7 +15,9 @@ fn a_checkpoint_that_may_still_become_stable_is_awaited_and_marked() {
     let backend = MemoryBackend::with_commit_delay(1);
     let mut executor = open(&backend, config);
     blocks[..4].iter().for_each(|block| drop(executor.execute(block).unwrap()));
-    let (sequence, id, state_root) = (executor.executed(), executor.executed_id(), executor.state_digest());
+    let sequence = executor.executed();
+    let id = executor.executed_id();
+    let state_root = executor.state_digest();
     let certificate = CheckpointCertificate { sequence, id, state_root, votes: BoundedVec::default() };
     executor.execute(&blocks[4]).unwrap();
     assert!(executor.awaits_stability(), "a flush now would leave it behind");
@@ -89,7 +91,8 @@ fn a_checkpoint_delays_no_later_block_and_is_reported_once_durable() {
         assert_eq!(executor.new_checkpoints(), expected, "block {at}");
     }
     assert_eq!(executor.flushed(), Sequence(8));
-    let (found, expected) = (executor.snapshots(), straight.executor.snapshots());
+    let found = executor.snapshots();
+    let expected = straight.executor.snapshots();
     assert_eq!(found.len(), 2);
     for (found, expected) in found.iter().zip(expected) {
         assert_eq!(pairs(found), pairs(expected), "at {}", expected.sequence());

@@ -20,7 +20,8 @@ fn blocks() -> Vec<Block> {
 
 /// Where the rule wants checkpoints, counted from the blocks' own bytes.
 fn expected(blocks: &[Block]) -> Vec<u64> {
-    let (mut bytes, mut due) = (0, Vec::new());
+    let mut bytes = 0;
+    let mut due = Vec::new();
     for block in blocks {
         bytes += outvote_types::encode(block).len() as u64;
         let sequence = block.header.body.sequence.0;
@@ -93,7 +94,8 @@ fn run(executor: &mut Executor, blocks: &[Block], from: u64, to: u64) {
 }
 
 fn certificate(executor: &mut Executor) -> CheckpointCertificate {
-    let (sequence, id) = (executor.executed(), executor.executed_id());
+    let sequence = executor.executed();
+    let id = executor.executed_id();
     CheckpointCertificate { sequence, id, state_root: executor.state_digest(), votes: BoundedVec::default() }
 }
 
@@ -130,7 +132,8 @@ fn a_restart_goes_back_to_the_last_stable_checkpoint_and_serves_it() {
                     certificate = Some(stable(&mut executor));
                 }
             }
-            let (certificate, came_to) = (certificate.unwrap(), executor.state_digest());
+            let certificate = certificate.unwrap();
+            let came_to = executor.state_digest();
             let restarts_at = executor.restarts_at();
             drop(executor);
             let mut executor = open(&backend, config);

@@ -48,7 +48,8 @@ proptest! {
     ) {
         // E11: one never flushes by itself, the other flushes, asks for its digest and crashes at
         // will.
-        let (mut plain, mut busy) = (Bench::with(config(5)), Bench::with(config(5)));
+        let mut plain = Bench::with(config(5));
+        let mut busy = Bench::with(config(5));
         let mut blocks = Vec::new();
         for (requests, (flush, digest, crash)) in requests.into_iter().zip(flushes) {
             let block = plain.chain.block(requests);
@@ -83,11 +84,13 @@ proptest! {
         zeros in 0..20usize,
     ) {
         let behind_zeros = |key: Vec<u8>| [vec![0; zeros], key].concat();
-        let (from, to) = (behind_zeros(from), behind_zeros(to));
+        let from = behind_zeros(from);
+        let to = behind_zeros(to);
         let backend = MemoryBackend::new();
         let open = || Executor::open(Box::new(backend.clone()), Box::new(Raw), config(1_000)).unwrap();
         let mut executor = open();
-        let (mut chain, mut model) = (Chain::new(), BTreeMap::new());
+        let mut chain = Chain::new();
+        let mut model = BTreeMap::new();
         for (nonce, (key, value, end)) in (1..).zip(writes) {
             let key = behind_zeros(key);
             let mut bytes = vec![value.unwrap_or(u8::MAX)];
@@ -201,7 +204,8 @@ fn checkpoints_flush_and_give_the_root_of_that_block() {
 
 #[test]
 fn many_writes_of_one_key_cost_the_digest_one_element() {
-    let (mut many, mut one) = (Bench::new(), Bench::new());
+    let mut many = Bench::new();
+    let mut one = Bench::new();
     let texts: Vec<String> = (0..200).map(|at| format!("put a {}", at % 7)).collect();
     many.run(vec![request(1, 1, &texts)]);
     one.run(vec![request(1, 1, &["put a 3"])]);
@@ -214,7 +218,8 @@ fn many_writes_of_one_key_cost_the_digest_one_element() {
 // E11: a key is hashed with its last value, however often it was written since the last root.
 #[test]
 fn roots_do_not_depend_on_how_often_a_key_is_written() {
-    let (mut seldom, mut always) = (Bench::new(), Bench::new());
+    let mut seldom = Bench::new();
+    let mut always = Bench::new();
     for at in 1..=200u64 {
         // One key in each block, one in every second, and so on. Beside them, many keys are
         // written in every block.
@@ -235,13 +240,15 @@ fn roots_do_not_depend_on_how_often_a_key_is_written() {
 // E11: this includes keys that map to the same place because they differ only in the middle.
 #[test]
 fn many_similar_keys_are_distinguished() {
-    let (mut bench, mut model) = (Bench::new(), BTreeMap::new());
+    let mut bench = Bench::new();
+    let mut model = BTreeMap::new();
     let end = "k".repeat(16);
     let key = |at: u64| if at.is_multiple_of(2) { format!("{end}{at}{end}") } else { format!("k{at}") };
     for round in 1..=30u64 {
         let mut texts = Vec::new();
         for at in 0..100 {
-            let (key, value) = (key((round * 61 + at * 7) % 1_000), format!("{round}-{at}"));
+            let key = key((round * 61 + at * 7) % 1_000);
+            let value = format!("{round}-{at}");
             if at % 9 == 0 {
                 texts.push(format!("del {key}"));
                 model.remove(&key);
@@ -319,8 +326,10 @@ fn a_diverged_replica_shares_no_differing_hashes() {
         let backend = Box::new(MemoryBackend::new());
         Executor::open_with(backend, Box::new(crate::common::Words), config(2), memo.clone()).unwrap()
     };
-    let (mut sound, mut astray) = (open(), open());
-    let (mut chain, mut alone) = (Chain::new(), Bench::with(config(2)));
+    let mut sound = open();
+    let mut astray = open();
+    let mut chain = Chain::new();
+    let mut alone = Bench::with(config(2));
     let mut others = Vec::new();
     for at in 1..=20 {
         let requests = |value: u64| {

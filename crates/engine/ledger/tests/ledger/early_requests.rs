@@ -21,10 +21,12 @@ struct Node(Ledger<()>, Bench);
 impl Node {
     fn new() -> Self {
         let backend = MemoryBackend::new();
-        let (pending, store) = (backend.pending_blocks(), backend.archive_store());
+        let pending = backend.pending_blocks();
+        let store = backend.archive_store();
         let executor = Executor::open(Box::new(backend), Box::new(Words), config(1_000)).unwrap();
         let archive = Archive::open(pending, store, Sequence(0)).unwrap();
-        let (me, quorum) = (ReplicaId(0), Quorum::of(Mode::Byzantine, 4).unwrap());
+        let me = ReplicaId(0);
+        let quorum = Quorum::of(Mode::Byzantine, 4).unwrap();
         let settings = LedgerConfig { me, quorum, retain_blocks: 0, flush_blocks: FLUSH_BLOCKS };
         Self(Ledger::open(executor, archive, settings).unwrap(), Bench::with(config(1_000)))
     }

@@ -32,7 +32,9 @@ fn member(seed: u8) -> Member {
 }
 
 pub(crate) fn first_committee() -> Committee {
-    let (genesis_salt, epoch, parameters) = ([7; 32], Epoch(0), Parameters::default());
+    let genesis_salt = [7; 32];
+    let epoch = Epoch(0);
+    let parameters = Parameters::default();
     let members = BoundedVec::truncated(vec![member(1)]);
     Committee { genesis_salt, epoch, mode: Mode::Federated, demo: false, parameters, members }
 }
@@ -62,7 +64,8 @@ fn a_checkpoint_follows_the_final_block_and_no_restart_goes_back_before_it() {
         executor.set_committees(vec![(Sequence(0), first_committee())]);
         executor
     };
-    let (mut executor, mut chain) = (open(), Chain::new());
+    let mut executor = open();
+    let mut chain = Chain::new();
     for nonce in 1..=5 {
         executor.execute(&chain.block(vec![request(1, nonce, &["x"])])).unwrap();
     }

@@ -116,7 +116,8 @@ fn a_failing_database_stops_execution_and_a_restart_goes_on() {
     let root = plain.executor.state_digest();
     let mut failures = 0;
     for accesses in 0..120 {
-        let (inner, countdown) = (MemoryBackend::new(), Arc::new(AtomicU32::new(u32::MAX)));
+        let inner = MemoryBackend::new();
+        let countdown = Arc::new(AtomicU32::new(u32::MAX));
         let failing = Failing::after(inner.clone(), countdown.clone());
         let mut executor = Executor::open(Box::new(failing), Box::new(Words), config(4)).unwrap();
         countdown.store(accesses, Ordering::Relaxed);

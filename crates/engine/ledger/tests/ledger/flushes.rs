@@ -36,7 +36,8 @@ fn answers(result: &BlockResult) -> Vec<(ResultKind, outvote_types::Answer)> {
 // still does, and the hash sums are unaffected.
 #[test]
 fn deleted_values_are_freed_from_memory_immediately() {
-    let (mut often, mut never) = (Bench::with(config(NEVER)), Bench::with(config(NEVER)));
+    let mut often = Bench::with(config(NEVER));
+    let mut never = Bench::with(config(NEVER));
     for (text, nonce) in ["longest-value", "heap big", "del big", "heap big", "put big 1"].iter().zip(1..) {
         let stored = often.backend.get(b"\x02big").unwrap();
         let holders = stored.as_ref().map(Arc::strong_count);
@@ -95,7 +96,8 @@ fn an_unfinished_flush_does_not_count_as_durable() {
 // with the same result.
 #[test]
 fn hashing_done_before_a_flush_is_not_repeated_by_it() {
-    let (mut sooner, mut later) = (Bench::with(config(NEVER)), Bench::with(config(NEVER)));
+    let mut sooner = Bench::with(config(NEVER));
+    let mut later = Bench::with(config(NEVER));
     let mut parts = 0;
     for at in 1..=60 {
         // Most keys are new, and some are written again and again.
@@ -151,7 +153,8 @@ fn pending_hashing_stays_pending_when_a_flush_ends() {
 fn an_unrelated_database_commit_does_not_count_as_a_flush() {
     let blocks = blocks(10);
     let backend = MemoryBackend::with_commit_delay(100);
-    let (mut executor, mut straight) = (open(&backend, config(4)), Bench::with(config(4)));
+    let mut executor = open(&backend, config(4));
+    let mut straight = Bench::with(config(4));
     for (block, at) in blocks.iter().zip(1..) {
         let expected = straight.executor.execute(block).unwrap();
         assert_eq!(answers(&executor.execute(block).unwrap()), answers(&expected), "block {at}");

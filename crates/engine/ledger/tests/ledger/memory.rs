@@ -39,7 +39,8 @@ fn a_commit_contains_each_key_once_and_in_order() {
 fn snapshots_marks_and_copies_are_unaffected_by_later_writes() {
     let mut backend = MemoryBackend::new();
     let mut model: BTreeMap<Vec<u8>, Value> = BTreeMap::new();
-    let (mut kept, mut marked) = (BTreeMap::new(), Pairs::new());
+    let mut kept = BTreeMap::new();
+    let mut marked = Pairs::new();
     for at in 0..40u8 {
         let value = Some(Value::from(&[at][..]));
         let goes = vec![at % 5, 1];

@@ -24,7 +24,8 @@ fn next(queries: &mut Queries, executed: Sequence, now: Instant) -> Option<Strin
 // Faults: F-K09, F-X13
 #[test]
 fn many_queries_do_not_delay_a_block_for_long() {
-    let (mut queries, begun) = (Queries::default(), BEGUN);
+    let mut queries = Queries::default();
+    let begun = BEGUN;
     (0..100).for_each(|_| ask(&mut queries, NOW, "dear"));
     assert!(next(&mut queries, NOW, begun).is_some());
     let done = begun.plus(5 * MS);
@@ -42,7 +43,8 @@ fn many_queries_do_not_delay_a_block_for_long() {
 // Faults: F-X13
 #[test]
 fn session_lookups_run_after_blocks_and_before_expensive_queries() {
-    let (mut queries, begun) = (Queries::default(), BEGUN);
+    let mut queries = Queries::default();
+    let begun = BEGUN;
     let key = |number| PublicKey([number; 32]);
     ask(&mut queries, NOW, "dear");
     (1..4).for_each(|number| queries.add_session(begun, key(number), ()));
@@ -61,7 +63,8 @@ fn session_lookups_run_after_blocks_and_before_expensive_queries() {
 // R7
 #[test]
 fn queries_run_in_order_and_not_before_their_required_block() {
-    let (mut queries, now) = (Queries::default(), BEGUN);
+    let mut queries = Queries::default();
+    let now = BEGUN;
     ask(&mut queries, NOW.next(), "later");
     ask(&mut queries, NOW, "first");
     ask(&mut queries, NOW, "second");
@@ -74,7 +77,8 @@ fn queries_run_in_order_and_not_before_their_required_block() {
 // query.
 #[test]
 fn a_client_with_many_queries_does_not_delay_other_clients() {
-    let (mut queries, now) = (Queries::default(), BEGUN);
+    let mut queries = Queries::default();
+    let now = BEGUN;
     let mut ask = |requester, at, text: &str| queries.add(now, Some(requester), at, text.into(), ());
     (0..64).for_each(|_| ask(1, NOW, "greedy"));
     // Blocks are executed meanwhile.
@@ -90,7 +94,8 @@ fn a_client_with_many_queries_does_not_delay_other_clients() {
 // B1: each caller holds resources that are freed when its query is dropped.
 #[test]
 fn queries_are_dropped_if_the_queue_is_full_or_they_wait_too_long() {
-    let (mut queries, requester) = (QueryQueue::default(), Rc::new(()));
+    let mut queries = QueryQueue::default();
+    let requester = Rc::new(());
     (0..5_000).for_each(|_| queries.add(BEGUN, None, NOW, vec![0; 100], Rc::clone(&requester)));
     let waiting = Rc::strong_count(&requester) - 1;
     assert!((1..5_000).contains(&waiting), "{waiting}");

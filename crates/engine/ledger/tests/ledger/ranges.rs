@@ -146,7 +146,8 @@ proptest! {
     ) {
         let backend = MemoryBackend::with_commit_delay(2);
         let mut executor = Executor::open(Box::new(backend), Box::new(Bytes), config(1_000)).unwrap();
-        let (mut chain, mut model) = (Chain::new(), BTreeMap::new());
+        let mut chain = Chain::new();
+        let mut model = BTreeMap::new();
         let all: Vec<(u8, u8)> = (0..KEYS).map(|key| (key, 1)).collect();
         let steps = [(all, 1, 0, (0, KEYS, 4))].into_iter().chain(steps);
         for (nonce, (writes, refusal, flush, (from, to, limit))) in (1..).zip(steps) {

@@ -21,7 +21,8 @@ impl Application for Everything {
         let values: Vec<_> = (0..KEYS).map(|key| state.get(format!("k{key}").as_bytes())).collect();
         let ranges = [("k", "", 999), ("k2", "k55", 999), ("k31", "k6", 70), ("k5", "k4", 9)].map(
             |(from, to, limit)| {
-                let (from, to) = (from.as_bytes(), to.as_bytes());
+                let from = from.as_bytes();
+                let to = to.as_bytes();
                 (state.range(from, to, limit), state.range_rev(from, to, limit))
             },
         );
@@ -39,8 +40,9 @@ impl Application for Everything {
 fn a_view_keeps_its_state_across_later_blocks_flushes_and_evictions() {
     let backend = Box::new(MemoryBackend::with_commit_delay(2));
     let mut executor = Executor::open(backend, Box::new(Everything), config(7)).unwrap();
-    let (mut chain, mut views, reading) =
-        (Chain::new(), Vec::new(), Reading::Watched(Some(Default::default())));
+    let mut chain = Chain::new();
+    let mut views = Vec::new();
+    let reading = Reading::Watched(Some(Default::default()));
     for block in 1..=50 {
         let verbs = ["put", "del", "put", "refuse", "put"].into_iter().cycle();
         let write = |(at, verb): (u64, &str)| format!("{verb} k{} {block}", (block * 131 + at * at) % KEYS);
@@ -67,7 +69,8 @@ fn a_view_keeps_its_state_across_later_blocks_flushes_and_evictions() {
 
 #[test]
 fn queries_share_a_view_until_it_is_closed() {
-    let (mut bench, reading) = (Bench::new(), Reading::Anonymous);
+    let mut bench = Bench::new();
+    let reading = Reading::Anonymous;
     bench.run(vec![request(1, 1, &["put key 1"])]);
     let mut view = || bench.executor.read_view(&reading).unwrap();
     let first = view();

@@ -21,7 +21,8 @@ struct Node(Ledger<()>, Chain);
 impl Node {
     fn new(config: ExecutorConfig, me: ReplicaId, quorum: Quorum) -> Self {
         let backend = MemoryBackend::new();
-        let (pending, store) = (backend.pending_blocks(), backend.archive_store());
+        let pending = backend.pending_blocks();
+        let store = backend.archive_store();
         let executor = Executor::open(Box::new(backend), Box::new(Words), config).unwrap();
         let archive = Archive::open(pending, store, Sequence(0)).unwrap();
         let config = LedgerConfig { me, quorum, retain_blocks: 1, flush_blocks: 1 };

@@ -10,7 +10,9 @@ use std::sync::Arc;
 
 #[test]
 fn an_idle_ledger_saves_its_state_with_growing_gaps_until_the_next_checkpoint() {
-    let (mut ledger, mut now, mut saved) = (opened_with(&MemoryBackend::new(), 16), Instant(0), Vec::new());
+    let mut ledger = opened_with(&MemoryBackend::new(), 16);
+    let mut now = Instant(0);
+    let mut saved = Vec::new();
     ledger.save_when_idle();
     for block in blocks(&mut Chain::new(), 1..=17) {
         ledger.step(now, ToLedger::Ordered(block).into()).unwrap();

@@ -41,19 +41,22 @@ fn head_of(bench: &mut Bench) -> SnapshotHead {
         salt: [0; 32],
     };
     let buckets = BoundedVec::truncated(state.buckets().to_vec());
-    let (application, earlier) = (Blob::new(b"words".to_vec()).unwrap(), Handovers::default());
+    let application = Blob::new(b"words".to_vec()).unwrap();
+    let earlier = Handovers::default();
     SnapshotHead { application, record, header, buckets, earlier }
 }
 
 fn saved(bench: &mut Bench) -> Vec<u8> {
-    let (head, mut file) = (head_of(bench), Vec::new());
+    let head = head_of(bench);
+    let mut file = Vec::new();
     let state = bench.executor.freeze().unwrap().unwrap();
     write_snapshot(&mut file, &head, &state, |_| {}).unwrap();
     file
 }
 
 fn read(file: &[u8]) -> Result<usize, SnapshotError> {
-    let (mut reader, mut pairs) = (SnapshotReader::open(file)?, 0);
+    let mut reader = SnapshotReader::open(file)?;
+    let mut pairs = 0;
     while let Some((_, found)) = reader.next_pairs()? {
         pairs += found.len();
     }
@@ -73,7 +76,9 @@ fn continue_from(backend: MemoryBackend, origin: SequenceOffset) -> Bench {
     let config = ExecutorConfig { genesis: SUCCESSOR, origin, ..config(1_000) };
     let executor = Executor::open(Box::new(backend.clone()), Box::new(Words), config).unwrap();
     let mut bench = Bench::with(config);
-    (bench.chain.parent, bench.backend, bench.executor) = (SUCCESSOR, backend, executor);
+    bench.chain.parent = SUCCESSOR;
+    bench.backend = backend;
+    bench.executor = executor;
     bench
 }
 
@@ -125,7 +130,8 @@ fn a_held_request_that_its_client_renumbers_runs_once_after_a_lost_quorum() {
     let before = old.executor.state_digest();
     assert_eq!(old.kinds(vec![request(1, 3, &["put colour red"])]), [ResultKind::Held]);
     let file = saved(&mut old);
-    let (snapshot, mut backend) = (SnapshotReader::open(&file[..]).unwrap(), MemoryBackend::new());
+    let snapshot = SnapshotReader::open(&file[..]).unwrap();
+    let mut backend = MemoryBackend::new();
     let origin = snapshot.head().record.origin;
     import_for_successor(snapshot, &mut backend, (SUCCESSOR, origin)).unwrap();
     let mut new = continue_from(backend, origin);
@@ -161,7 +167,8 @@ fn a_truncated_or_modified_snapshot_file_is_rejected() {
 fn a_list_of_blobs_must_be_in_order_and_within_the_size_limit() {
     let mut bench = Bench::new();
     bench.run(vec![request(1, 1, &["put a 1"])]);
-    let (head, state) = (head_of(&mut bench), bench.executor.freeze().unwrap().unwrap());
+    let head = head_of(&mut bench);
+    let state = bench.executor.freeze().unwrap().unwrap();
     let write_and_read = |blobs: &[(BlobId, u64)]| {
         let mut file = Vec::new();
         write_snapshot_with(&mut file, &head, Attachments { blobs, types: &[] }, &state, |_| {}).unwrap();

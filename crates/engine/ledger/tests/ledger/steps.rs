@@ -32,10 +32,12 @@ fn opened(backend: &MemoryBackend) -> Ledger<Rc<str>> {
 
 pub(crate) fn opened_with(backend: &MemoryBackend, interval: u64) -> Ledger<Rc<str>> {
     let opening = backend.clone();
-    let (pending, store) = (opening.pending_blocks(), opening.archive_store());
+    let pending = opening.pending_blocks();
+    let store = opening.archive_store();
     let executor = Executor::open(Box::new(opening), Box::new(Words), config(interval)).unwrap();
     let archive = Archive::open(pending, store, executor.executed()).unwrap();
-    let (me, quorum) = (ReplicaId(3), Quorum::of(Mode::Byzantine, 4).unwrap());
+    let me = ReplicaId(3);
+    let quorum = Quorum::of(Mode::Byzantine, 4).unwrap();
     let config = LedgerConfig { me, quorum, retain_blocks: 0, flush_blocks: FLUSH_BLOCKS };
     Ledger::open(executor, archive, config).unwrap()
 }
@@ -69,7 +71,8 @@ impl Node {
 }
 
 fn query(requester: &str) -> Input<Rc<str>> {
-    let (query, to) = (b"get key".into(), Rc::from(requester));
+    let query = b"get key".into();
+    let to = Rc::from(requester);
     Input::Query { requester: None, query, reading: Reading::Anonymous, min_sequence: Sequence(0), to }
 }
 
@@ -207,7 +210,8 @@ fn changes_that_fit_in_memory_are_flushed_only_at_the_checkpoint() {
 
 /// Answers of an honest peer to what a ledger asks for; so many of them, if it asks for as many.
 fn fetch_from(node: &mut Node, source: &Executor, outputs: Outputs, most: usize) -> Outputs {
-    let (mut waiting, mut others) = (outputs, Vec::new());
+    let mut waiting = outputs;
+    let mut others = Vec::new();
     for _ in 0..most {
         let is_fetch =
             |output: &Output<_>| matches!(output, Output::ToOrdering(FromLedger::FetchState { .. }));
@@ -265,8 +269,10 @@ fn no_range_spans_the_gap_that_a_state_transfer_leaves() {
     let mut node = Node::on(MemoryBackend::new());
     for mut block in blocks(&mut Chain::new(), 1..=2) {
         let votes = outvote_types::BoundedVec::default();
-        let (id, sequence) = (block.id, block.sequence());
-        let (phase, view) = (outvote_types::Phase::Commit, outvote_types::View(0));
+        let id = block.id;
+        let sequence = block.sequence();
+        let phase = outvote_types::Phase::Commit;
+        let view = outvote_types::View(0);
         let own = outvote_types::Certificate { phase, view, sequence, id, votes };
         Arc::make_mut(&mut block).certificate = Some(own);
         node.step(ToLedger::Ordered(block));

@@ -140,7 +140,8 @@ impl Copier {
     fn take_step(&mut self, (state, outbox): Context<'_>) {
         match self.steps.pop_front() {
             None => {
-                let (goal, verifier) = (self.goal.clone(), Arc::clone(&self.verifier));
+                let goal = self.goal.clone();
+                let verifier = Arc::clone(&self.verifier);
                 self.query(outbox, QueryKind::Locate { goal, verifier });
             }
             Some(Step::Execute(block)) => {
@@ -192,7 +193,8 @@ impl Copier {
             LedgerAnswer::Transferring(checkpoint) => self.begin_transfer((state, outbox), checkpoint),
             LedgerAnswer::AtEpochEnd => self.wait = Wait::Until(state.now.plus(PAUSE_LONG_US)),
             LedgerAnswer::At(at) => {
-                (self.at, self.wait) = (at, Wait::Visit(state.now.plus(ASK_NEXT_AFTER_US)));
+                self.at = at;
+                self.wait = Wait::Visit(state.now.plus(ASK_NEXT_AFTER_US));
                 self.visit_next((state, outbox));
             }
             LedgerAnswer::Digest { executed, own } => {
@@ -226,7 +228,8 @@ impl Copier {
 
     fn visit_next(&mut self, (state, outbox): Context<'_>) {
         let members = self.members(state);
-        (self.turn, self.sources) = (self.turn.wrapping_add(1), members.len().max(1));
+        self.turn = self.turn.wrapping_add(1);
+        self.sources = members.len().max(1);
         let is_busy = |key: &PublicKey| {
             self.visits.contains_key(key)
                 || self.finished.iter().any(|(visit, _)| visit.member.consensus_key == *key)
@@ -305,7 +308,8 @@ impl Copier {
     /// Plans the rest of the round from the oldest finished visit, if there is one. Other members'
     /// responses may have advanced the ledger since that visit began.
     fn take_visit(&mut self) {
-        (self.wait, self.misses) = (Wait::Nothing, self.misses + 1);
+        self.wait = Wait::Nothing;
+        self.misses = self.misses + 1;
         if let Some((visit, fetched)) = self.finished.pop_front() {
             self.digests.on_response(visit.member.consensus_key, visit.digest);
             self.steps.push_back(Step::CompareDigests);
@@ -314,7 +318,8 @@ impl Copier {
                     blocks.retain(|block| block.sequence() > self.at.sequence);
                     let first = blocks.first().map(|first| (first.sequence(), first.header().parent));
                     if first == Some((self.at.sequence.next(), self.at.id)) {
-                        (self.misses, self.offer) = (0, None);
+                        self.misses = 0;
+                        self.offer = None;
                         self.steps.extend(blocks.into_iter().map(Step::Execute));
                     }
                 }
@@ -342,7 +347,8 @@ impl Copier {
         if self.digests.is_different() {
             self.repairs.on_repair(checkpoint);
         }
-        (self.states_fetched, self.wait) = (self.states_fetched + 1, Wait::Transfer);
+        self.states_fetched = self.states_fetched + 1;
+        self.wait = Wait::Transfer;
         outbox.close(|channel| matches!(channel, Channel::Copy(key) if self.visits.contains_key(&key)));
         (self.visits, self.finished) = Default::default();
         self.digests.clear();
@@ -384,7 +390,8 @@ impl Copier {
             return;
         }
         // H29: ask each time, because the owner confirms while this node runs.
-        let (id, committee) = (outbox.next_id(), state.lineage.present().clone());
+        let id = outbox.next_id();
+        let committee = state.lineage.present().clone();
         self.wait = Wait::Query(id);
         outbox.outputs.push(Output::QueryConfirmation(ConfirmationQuery { id, committee, changes }));
     }

@@ -84,7 +84,8 @@ impl DigestComparisons {
         if self.is_equal() {
             self.requested.clear();
         }
-        let (at, from) = (self.awaited_blocks().collect::<Vec<_>>(), self.requested.values().min().copied());
+        let at = self.awaited_blocks().collect::<Vec<_>>();
+        let from = self.requested.values().min().copied();
         (!at.is_empty() || from.is_some()).then_some(QueryKind::Digest { at, from })
     }
 

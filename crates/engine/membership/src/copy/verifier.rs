@@ -98,7 +98,8 @@ impl CopyVerifier {
         if !is_final || !check_certificate(&*self.verifier, self.keyring_of(last.sequence)?, &certificate) {
             return None;
         }
-        let (mut id, mut chain) = (certificate.id, Vec::<OrderedBlock>::new());
+        let mut id = certificate.id;
+        let mut chain = Vec::<OrderedBlock>::new();
         for block in blocks.into_iter().rev() {
             let ordered = self.block(id, block)?;
             // Reject gaps in the sequence numbers, which former members' keys could sign. H9: also
@@ -128,7 +129,8 @@ impl CopyVerifier {
     /// committee is accepted only until the current one has certified a checkpoint, and older
     /// committees never are, because their keys may have leaked.
     pub(super) fn is_manifest(&self, manifest: &Snapshot, is_settled: bool) -> bool {
-        let (certificate, base) = (&manifest.certificate, self.lineage.base().sequence);
+        let certificate = &manifest.certificate;
+        let base = self.lineage.base().sequence;
         let is_by = |back: usize| {
             let keyring = self.keyrings.iter().rev().nth(back);
             keyring.is_some_and(|keyring| check_checkpoint(&*self.verifier, keyring, certificate))

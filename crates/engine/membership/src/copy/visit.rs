@@ -65,7 +65,8 @@ pub(super) struct Visit {
 
 impl Visit {
     pub(super) fn new(member: Member, at: Position, last: Sequence, checkpoint_first: Option<bool>) -> Self {
-        let (stage, blocks) = (Stage::Digest, Vec::new());
+        let stage = Stage::Digest;
+        let blocks = Vec::new();
         Self { member, at, last, checkpoint_first, stage, digest: None, blocks, bridge_bytes: 0 }
     }
 

@@ -70,8 +70,10 @@ impl Replica {
             return false;
         }
         let Some(entry) = self.chain.entries.get(&certificate.id) else { return false };
-        let (header, received) = (&entry.header.body, entry.received_wall);
-        let (time, is_own) = (header.time, header.leader == self.config.me);
+        let header = &entry.header.body;
+        let received = entry.received_wall;
+        let time = header.time;
+        let is_own = header.leader == self.config.me;
         let before = Sequence(header.sequence.0.saturating_sub(1));
         let parent = self.chain.time_of(header.parent, before).unwrap_or_default();
         let is_parent_doubted = self

@@ -233,7 +233,8 @@ impl Chain {
     /// Returns the time since which this uncommitted block and all its ancestors have been
     /// complete, or `None` if data is missing.
     pub(crate) fn held_since(&self, id: Digest) -> Option<Instant> {
-        let (mut at, mut latest) = (id, self.committed_whole_at);
+        let mut at = id;
+        let mut latest = self.committed_whole_at;
         loop {
             let entry = self.entries.get(&at).filter(|entry| entry.block.is_some())?;
             latest = latest.max(entry.whole_at);
@@ -298,7 +299,8 @@ impl Chain {
         while self.ids.len() > COMMITTED_IDS_MAX {
             self.ids.pop_first();
         }
-        let (sequence, bytes) = (header.sequence, bytes_of(&block.block));
+        let sequence = header.sequence;
+        let bytes = bytes_of(&block.block);
         self.cache_bytes = self.cache_bytes.saturating_add(bytes);
         if let Some((_, bytes)) = self.cache.insert(sequence, (block, bytes)) {
             self.cache_bytes = self.cache_bytes.saturating_sub(bytes);

@@ -48,7 +48,8 @@ impl Replica {
             self.ending.preview.forget();
         }
         self.ending.wanted = control.and_then(|control| {
-            let (expires, certifies_state) = (control.change.deadline(), control.change.certifies_state());
+            let expires = control.change.deadline();
+            let certifies_state = control.change.certifies_state();
             Some(Box::new(Wanted { control: control.to_blob()?, expires, certifies_state, since }))
         });
     }

@@ -83,8 +83,8 @@ impl Replica {
     pub(super) fn has_checked_final_state(&mut self, id: Digest) -> bool {
         let Some(entry) = self.chain.entries.get(&id) else { return false };
         let header = &entry.header.body;
-        let (block, named) =
-            (PlannedBlock { parent: header.parent, time: header.time }, header.new_view_digest);
+        let block = PlannedBlock { parent: header.parent, time: header.time };
+        let named = header.new_view_digest;
         let Some(deadline) = self.certified_change_in(&id) else { return true };
         if injected_bugs::is_on(Bug::FinalRootUnchecked) {
             return true;

@@ -244,7 +244,8 @@ impl Replica {
         }
         // H8: after a membership change, only an empty first block of a view is allowed.
         let above = last.above.after(header)?;
-        let (tip, received) = (Tip { sequence, id: *id, time: header.time, above }, entry.received_wall);
+        let tip = Tip { sequence, id: *id, time: header.time, above };
+        let received = entry.received_wall;
         // W5: the only consequence of a bad timestamp is that the block is not prepared.
         if !self.is_timely(tip.time, last.time, received) {
             self.note_untimely(tip.time, last.time, received);

@@ -150,7 +150,8 @@ impl Replica {
     /// N2: returns false if batches do not grow, or if requests are so rare that the pipeline has
     /// room even if each gets its own block.
     fn is_waiting_useful(&self) -> bool {
-        let (tunables, pending) = (&self.config.tunables, self.pool.unproposed());
+        let tunables = &self.config.tunables;
+        let pending = self.pool.unproposed();
         let period_us = self.timers.commit_time_us.saturating_mul(RECENT_COMMITS).max(RECENT_MIN_US);
         tunables.batch_growth > 1
             && !self.recent_requests.are_fewer_than(tunables.in_flight_max, pending, period_us, self.now)
@@ -196,7 +197,8 @@ impl Replica {
         let requests = if is_full || !is_open || self.wanted_at(time).is_some() {
             Vec::new()
         } else {
-            let (count, bytes) = (self.batch_count(), self.batch_bytes());
+            let count = self.batch_count();
+            let bytes = self.batch_bytes();
             self.pool.take(count, bytes)
         };
         self.returning.end(requests.len(), could_wait);

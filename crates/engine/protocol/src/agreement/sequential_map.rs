@@ -141,7 +141,8 @@ mod tests {
     fn a_sequential_map_behaves_like_a_btree_map() {
         for seed in 0..ROWS {
             let mut dice = Dice(seed);
-            let (mut row, mut map) = (SequentialMap::<Rank, u64>::default(), BTreeMap::new());
+            let mut row = SequentialMap::<Rank, u64>::default();
+            let mut map = BTreeMap::new();
             for operation in 0..OPERATIONS {
                 let at = operation / 10;
                 let key = rank(&mut dice, at);

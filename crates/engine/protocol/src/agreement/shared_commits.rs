@@ -50,7 +50,8 @@ impl Replica {
         if self.is_leader() {
             return self.send_ready(Recipients::Others, Message::Commit(vote));
         }
-        let (me, leader) = (self.config.me, self.leader());
+        let me = self.config.me;
+        let leader = self.leader();
         for peer in self.quorum.members().filter(|peer| *peer != me && *peer != leader) {
             self.send_ready(Recipients::One(peer), Message::Commit(vote.clone()));
         }

@@ -75,8 +75,8 @@ pub(crate) enum Counted {
 impl Slot {
     /// Resets the slot but keeps the allocations for its votes.
     fn clear(&mut self) {
-        let (mut prepares, mut commits) =
-            (core::mem::take(&mut self.prepares), core::mem::take(&mut self.commits));
+        let mut prepares = core::mem::take(&mut self.prepares);
+        let mut commits = core::mem::take(&mut self.commits);
         prepares.0.clear();
         commits.0.clear();
         *self = Self { prepares, commits, ..Self::default() };

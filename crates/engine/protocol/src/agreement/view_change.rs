@@ -57,7 +57,8 @@ impl Replica {
     pub(crate) fn try_timeout(&mut self, view: View) {
         let vote = |suspect: &Signed<Suspect>| (suspect.body.replica, suspect.signature);
         let mut votes: Vec<(ReplicaId, Signature)> = if view == self.current.view {
-            let (me, us) = (self.config.me, self.suspect_counts_us());
+            let me = self.config.me;
+            let us = self.suspect_counts_us();
             self.view_change.counting_suspects(view, me, us, self.now).map(vote).collect()
         } else {
             self.view_change.suspects_of(view).map(vote).collect()

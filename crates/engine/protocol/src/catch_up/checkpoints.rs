@@ -264,7 +264,8 @@ impl Replica {
     /// C4: marks the local state as diverged if `f + 1` other replicas agree on a different root.
     fn check_divergence(&mut self, sequence: Sequence) {
         let Some(own) = self.checkpoints.own.get(&sequence).copied() else { return };
-        let (overruling, me) = (self.quorum.overruling(), self.config.me);
+        let overruling = self.quorum.overruling();
+        let me = self.config.me;
         let voted = self.checkpoints.votes_at(sequence).any(|vote| {
             let claimed = claim(&vote.body);
             // Exclude this replica's own vote, which may be for a state that was since replaced.
@@ -309,7 +310,8 @@ impl Replica {
 
     /// C15: tells the ledger which stable checkpoints a restart would find in the log.
     pub(crate) fn report_logged_checkpoints(&mut self) {
-        let (stable, durable) = (self.checkpoints.stable_sequence(), self.disk.durable);
+        let stable = self.checkpoints.stable_sequence();
+        let durable = self.disk.durable;
         while let Some((sequence, _)) = self.checkpoints.unlogged.take_if(|(_, write)| *write <= durable) {
             self.out.push_back(Output::StableLogged(sequence));
             self.checkpoints.unlogged = (stable > sequence).then_some((stable, self.disk.last));

@@ -38,7 +38,8 @@ impl Replica {
         let now = self.now;
         let retry = now.plus(self.fetch_retry_us());
         let lacking = self.find_missing_batches();
-        let (me, quorum) = (self.config.me, self.quorum);
+        let me = self.config.me;
+        let quorum = self.quorum;
         let mut fetches = Vec::new();
         for (id, entry) in &mut self.chain.entries {
             // C10: skip blocks that are already being fetched as a piece of a needed chain.

@@ -118,7 +118,8 @@ impl CatchUp {
         self.withheld.take_if(|certificate| certificate.sequence <= committed);
         self.unseen.take_if(|unseen| unseen.sequence <= committed);
         self.gone.retain(|_, oldest| *oldest > committed.next());
-        (self.failed_rounds, self.one_by_one_until) = (0, None);
+        self.failed_rounds = 0;
+        self.one_by_one_until = None;
     }
 
     /// B2: cancels the fetch of a piece once no `NeededBlock` is waiting for it.

@@ -49,7 +49,9 @@ impl RangeFetch {
 
     /// Resets the failure counters after blocks have arrived.
     fn on_blocks(&mut self) {
-        (self.gone, self.silences, self.end) = (0, 0, None);
+        self.gone = 0;
+        self.silences = 0;
+        self.end = None;
         self.lacking.clear();
         self.pruned_at.clear();
     }
@@ -93,7 +95,9 @@ impl Replica {
     }
 
     fn ask_range(&mut self) {
-        let (now, committed, me) = (self.now, self.chain.committed, self.config.me);
+        let now = self.now;
+        let committed = self.chain.committed;
+        let me = self.config.me;
         let is_behind = self.is_execution_behind();
         let is_fetching = self.checkpoints.is_fetching();
         let Some(range) = &mut self.catch_up.range else { return };
@@ -132,7 +136,9 @@ impl Replica {
 
     /// C10: asks the next peer if the current one has timed out.
     pub(crate) fn range_on_time(&mut self) {
-        let (now, weak, committed) = (self.now, self.quorum.weak(), self.chain.committed);
+        let now = self.now;
+        let weak = self.quorum.weak();
+        let committed = self.chain.committed;
         let is_fetching = self.checkpoints.is_fetching();
         let Some(range) = &mut self.catch_up.range else { return };
         if range.due > now {
@@ -202,7 +208,8 @@ impl Replica {
         let Some(segment) = self.blocks_above_committed(blocks) else {
             return self.on_range_end(from, certificate);
         };
-        let (now, base_us) = (self.now, self.config.tunables.timeout_base_us);
+        let now = self.now;
+        let base_us = self.config.tunables.timeout_base_us;
         let Some(range) = &mut self.catch_up.range else { return };
         if range.source() != Some(from) {
             // C10: the response was late but still the first. Raise the timeout, or on a slow
@@ -236,7 +243,8 @@ impl Replica {
     /// next certificate do not fit into one message. Once `w` peers indicate this, one of them is
     /// honest, and the blocks up to the lowest certificate received are fetched individually.
     fn on_range_end(&mut self, from: ReplicaId, certificate: Certificate) {
-        let (weak, committed) = (self.quorum.weak(), self.chain.committed);
+        let weak = self.quorum.weak();
+        let committed = self.chain.committed;
         let is_above = certificate.phase == Phase::Commit && certificate.sequence > committed;
         let Some(range) = self.catch_up.range.as_mut().filter(|_| is_above) else {
             return self.ignore(from, "C5 the range does not extend the chain");
@@ -262,7 +270,8 @@ impl Replica {
     /// Returns the blocks above the committed one, or `None` if there are none or they do not form
     /// a chain that extends it.
     fn blocks_above_committed(&self, blocks: Vec<Block>) -> Option<Vec<(Digest, Block)>> {
-        let (mut id, mut sequence) = (self.chain.committed_id, self.chain.committed);
+        let mut id = self.chain.committed_id;
+        let mut sequence = self.chain.committed;
         let mut segment = Vec::new();
         for block in blocks {
             let header = &block.header.body;
@@ -272,7 +281,8 @@ impl Replica {
             if header.parent != id || header.sequence != sequence.next() {
                 return None;
             }
-            (id, sequence) = (header.id(), header.sequence);
+            id = header.id();
+            sequence = header.sequence;
             segment.push((id, block));
         }
         (!segment.is_empty()).then_some(segment)

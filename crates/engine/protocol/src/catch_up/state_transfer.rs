@@ -147,7 +147,8 @@ impl Replica {
 
     /// C7, D23: fetches the locked block again if it is missing after a repair or disk damage.
     pub(crate) fn refetch_lock(&mut self) {
-        let (id, rank) = (self.lock.id, self.lock.rank);
+        let id = self.lock.id;
+        let rank = self.lock.rank;
         if let Some(certificate) = self.lock.certificate.clone() {
             let sources = certificate.votes.iter().map(|vote| vote.0).collect();
             self.need(id, rank.sequence, sources);

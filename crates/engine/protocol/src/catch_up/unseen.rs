@@ -26,7 +26,8 @@ impl Replica {
         // Skip a block that this replica has already committed, and skip its own votes.
         let is_lacking = sequence > self.chain.committed && voter != self.config.me;
         if self.quorum.only_leader_shows_blocks() && is_of_view && is_lacking {
-            let (since, due) = (self.now, self.now.plus(self.fetch_delay_us()));
+            let since = self.now;
+            let due = self.now.plus(self.fetch_delay_us());
             self.catch_up.unseen.get_or_insert(UnknownBlockVote { view, sequence, voter, since, due });
         }
     }

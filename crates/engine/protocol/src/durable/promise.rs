@@ -33,7 +33,9 @@ impl Lock {
     }
 
     pub(crate) fn set(&mut self, rank: Rank, id: Digest, certificate: Option<Certificate>) {
-        (self.rank, self.id, self.certificate) = (rank, id, certificate);
+        self.rank = rank;
+        self.id = id;
+        self.certificate = certificate;
     }
 
     /// D23: returns true if the lock is known from the voting state but its certificate is missing.

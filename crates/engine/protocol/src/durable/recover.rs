@@ -107,7 +107,8 @@ impl Replica {
         if names_any {
             self.take_lock_of(before, certificates);
         }
-        (self.disk.promise.high_rank, self.disk.promise.high_id) = (self.lock.rank, self.lock.id);
+        self.disk.promise.high_rank = self.lock.rank;
+        self.disk.promise.high_id = self.lock.id;
         // D18: if the write did finish and was corrupted later, a COMMIT that depended on it will
         // reveal the data loss.
         self.own_statements.locked_at(self.lock.rank);
@@ -127,7 +128,8 @@ impl Replica {
     /// D23: restores the lock from an intact voting state record. A lost certificate can safely be
     /// fetched from a peer, because its signatures prove it.
     fn take_lock_of(&mut self, promise: &VotingState, certificates: &BTreeMap<(Rank, Digest), Certificate>) {
-        let (rank, id) = (promise.high_rank, promise.high_id);
+        let rank = promise.high_rank;
+        let id = promise.high_id;
         let certificate = certificates.get(&(rank, id)).cloned();
         if certificate.is_none() {
             self.note(Note::ProofMissing { rank, id });
@@ -143,7 +145,8 @@ impl Replica {
     ) {
         let Some(certificate) = last_commit else { return };
         self.chain.last_commit = Some(certificate.clone());
-        let (committed, last) = (self.chain.committed, certificate.sequence);
+        let committed = self.chain.committed;
+        let last = certificate.sequence;
         let above = certificates.into_values().filter(|certificate| {
             certificate.phase == Phase::Commit
                 && (committed < certificate.sequence && certificate.sequence <= last)
@@ -225,7 +228,8 @@ impl Replica {
     /// Q6, H15: starts view 0 as if a NEWVIEW based on the epoch's starting block had been
     /// accepted.
     fn begin_first_view(&mut self) {
-        let (base, chain) = (&self.config.base, &self.chain);
+        let base = &self.config.base;
+        let chain = &self.chain;
         let (sequence, id, time) = match base.sequence.0 {
             0 => (chain.committed, chain.committed_id, chain.committed_time),
             _ => (base.sequence, base.id, base.time),

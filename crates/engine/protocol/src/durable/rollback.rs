@@ -96,7 +96,8 @@ impl OwnStatements {
             Statement::Header(header) => self.admit_prepare(header.rank()),
             // D2: a view's messages are sent only after the view and the lock are durable.
             Statement::Head(head) => {
-                let (view, rank) = (head.body.view, head.body.rank);
+                let view = head.body.view;
+                let rank = head.body.rank;
                 (view <= self.found.view && rank <= self.found.high_rank) || self.heads.covers((view, rank))
             }
             Statement::Opening(body) => body.view <= self.found.view || self.openings.covers(body.view),

@@ -86,7 +86,8 @@ impl Replica {
         // P11: measure from when the block and its ancestors were complete. A leader could
         // otherwise extend its deadline by sending a child before its parent. Each voter has at
         // least its own sample.
-        let (chain, now) = (&self.chain, self.now);
+        let chain = &self.chain;
+        let now = self.now;
         let took_us = || chain.held_since(vote.id).map(|since| now.since(since));
         self.performance.votes.on_prepare(vote.replica, took_us);
     }
@@ -168,7 +169,8 @@ impl Replica {
 
     fn end_period(&mut self) {
         let debt_before = self.proposal_allowance_us();
-        let (leader, view) = (self.leader(), self.current.view);
+        let leader = self.leader();
+        let view = self.current.view;
         self.performance.votes.end_period(self.quorum, leader, self.config.me);
         let period_us = self.now.since(core::mem::replace(&mut self.performance.period_at, self.now));
         // P11: use the medians of the period just ended. If the leader proposed nothing, there are

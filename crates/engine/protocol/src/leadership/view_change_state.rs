@@ -64,7 +64,8 @@ impl ViewChangeState {
 
     /// Returns true if a SUSPECT is new information for a replica in view `own`.
     pub(crate) fn is_new(&self, suspect: &Suspect, own: View) -> bool {
-        let (view, sender) = (suspect.view, suspect.replica);
+        let view = suspect.view;
+        let sender = suspect.replica;
         match self.suspects.get(&sender).map(|held| held.body.view) {
             None => view >= own,
             Some(held) if held < view => true,

@@ -14,7 +14,8 @@ use outvote_types::{Instant, ReplicaId, Request, Sequence};
 impl Replica {
     /// Handles a request from one of this replica's own clients.
     pub(crate) fn on_request(&mut self, request: Request) {
-        let (session, nonce) = (request.body.session, request.body.nonce);
+        let session = request.body.session;
+        let nonce = request.body.nonce;
         let bytes = request.encoded_bytes();
         self.returning.remove(&session);
         if !self.admits(&request) {
@@ -48,7 +49,9 @@ impl Replica {
     /// P16: handles a request that arrived at `since`. Its time for relaying counts from then, so
     /// that holding it gives a slow leader no extra time.
     pub(crate) fn on_held_request(&mut self, since: Instant, request: Request) {
-        let (session, nonce, now) = (request.body.session, request.body.nonce, self.now);
+        let session = request.body.session;
+        let nonce = request.body.nonce;
+        let now = self.now;
         self.on_request(request);
         let lowest = &mut self.pool.lowest;
         if lowest.pop_back_if(|entry| *entry == (now, session, nonce)).is_some() {
@@ -79,7 +82,8 @@ impl Replica {
     /// E15: adds this replica's own request to the pool, and relays it at once, because no client
     /// has sent it to the leader. A full pool drops it, since further blocks are coming anyway.
     pub(crate) fn on_own_request(&mut self, request: Request) {
-        let (session, nonce) = (request.body.session, request.body.nonce);
+        let session = request.body.session;
+        let nonce = request.body.nonce;
         // P22: a leader pays for its own ticks as if it had forwarded them.
         if self.is_leader() && self.limits_replicas() && !self.pool.knows(&request) {
             if self.room_for(&request) == Room::Lacking {

@@ -75,7 +75,8 @@ impl ExecutionBacklog {
         let steps = (us / half_view_timeout_us.max(1)).min(DECAY_STEPS_MAX);
         let decayed = (0..steps).fold(self.per_half_window, |known, _| known.saturating_sub(known / 4));
         self.per_half_window = usize::try_from(count).unwrap_or(usize::MAX).max(decayed);
-        (self.since, self.count) = (now, 0);
+        self.since = now;
+        self.count = 0;
     }
 
     /// Returns how many requests may wait in one queue. A leader can be suspected for a delay of
@@ -128,7 +129,8 @@ impl Replica {
     /// Returns the work that waits for consensus or for execution.
     #[must_use]
     pub const fn requests_in_progress(&self) -> InProgress {
-        let (own, unexecuted) = (self.pool.own(), self.backlog.unexecuted);
+        let own = self.pool.own();
+        let unexecuted = self.backlog.unexecuted;
         InProgress {
             pooled: own.count,
             pooled_bytes: own.bytes,

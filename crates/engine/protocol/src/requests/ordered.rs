@@ -41,7 +41,8 @@ impl Replica {
     /// Marks a block's requests as proposed. Returns the count and total size of the new ones.
     fn mark_block_proposed(&mut self, block: &Block) -> (usize, usize) {
         self.space.on_ordered(block);
-        let (mut fresh, mut bytes) = (0usize, 0usize);
+        let mut fresh = 0usize;
+        let mut bytes = 0usize;
         let max_us = self.view_timeout_us().saturating_mul(TIMEOUT_IN_VIEW_TIMEOUTS);
         for request in block.batches.iter().flat_map(|batch| batch.requests.iter()) {
             let name = (request.body.session, request.body.nonce);
@@ -60,7 +61,8 @@ impl Replica {
     }
 
     pub(crate) fn on_requests_committed(&mut self, block: &Block) {
-        let (sequence, leads) = (block.header.body.sequence, self.is_leader());
+        let sequence = block.header.body.sequence;
+        let leads = self.is_leader();
         let mut work = Work { bytes: bytes_of(block), ..Work::default() };
         for request in block.batches.iter().flat_map(|batch| batch.requests.iter()) {
             let name = (request.body.session, request.body.nonce);

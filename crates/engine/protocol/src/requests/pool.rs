@@ -91,7 +91,8 @@ impl Pool {
     pub(crate) fn forget_waiting(&mut self) {
         let mut sessions = core::mem::take(&mut self.sessions);
         sessions.retain(|_, session| {
-            let (ordered, is_remembered) = (core::mem::take(&mut session.ordered), session.is_remembered);
+            let ordered = core::mem::take(&mut session.ordered);
+            let is_remembered = session.is_remembered;
             *session = Session { ordered, is_remembered, ..Session::default() };
             !session.is_blank()
         });
@@ -122,7 +123,8 @@ impl Pool {
     /// Adds a request unless it is known or exceeds its source's limit. The caller checks the
     /// pool's overall capacity.
     pub(crate) fn offer(&mut self, request: Request, source: Source, now: Instant) -> Admission {
-        let (key, nonce) = (request.body.session, request.body.nonce);
+        let key = request.body.session;
+        let nonce = request.body.nonce;
         let session = self.sessions.get(&key);
         if session.is_some_and(|session| session.knows(&request)) {
             return Admission::Known;
@@ -192,7 +194,8 @@ impl Pool {
     /// sources (P6).
     pub(crate) fn take(&mut self, count_max: usize, bytes_max: usize) -> Vec<Request> {
         let mut taken = Vec::new();
-        let (mut bytes, mut operations) = (0usize, 0usize);
+        let mut bytes = 0usize;
+        let mut operations = 0usize;
         while taken.len() < count_max {
             let Some((source, key)) = self.turns.next() else { break };
             let Some(session) = self.sessions.get_mut(&key) else { break };

@@ -63,7 +63,8 @@ impl Relays {
     /// Updates the average wait when a relayed request is ordered.
     pub(super) fn measure(&mut self, name: &RequestKey, now: Instant) {
         let Some(relay) = self.outstanding.remove(name) else { return };
-        let (us, old) = (now.since(relay.at), self.wait_us);
+        let us = now.since(relay.at);
+        let old = self.wait_us;
         // Average over many requests, because under load a block or two may contain only fast ones.
         let under_way = u64::try_from(self.outstanding.len()).unwrap_or(u64::MAX);
         let over = under_way.max(WAITS_AVERAGED_MIN);
@@ -214,7 +215,8 @@ impl Replica {
         }
         let postponed = core::mem::take(&mut self.forwarding.postponed);
         self.pool.lowest.extend(postponed.into_iter().map(|(session, nonce)| (self.now, session, nonce)));
-        let (now, half) = (self.now, self.view_timeout_us() / 2);
+        let now = self.now;
+        let half = self.view_timeout_us() / 2;
         let mut requests = Vec::new();
         let mut gone = Vec::new();
         for (name, Relay { sent, .. }) in &mut self.relays.outstanding {

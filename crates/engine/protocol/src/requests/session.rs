@@ -32,7 +32,8 @@ pub(crate) struct PendingRequest {
 impl PendingRequest {
     /// Creates an unproposed request.
     pub(crate) fn new(request: Request, source: Source, since: Instant) -> Self {
-        let (bytes, operations) = (request.encoded_bytes(), request.body.operations.len());
+        let bytes = request.encoded_bytes();
+        let operations = request.body.operations.len();
         Self { request, bytes, operations, source, since, is_proposed: false }
     }
 

@@ -18,7 +18,8 @@ fn install(cluster: &mut Cluster) -> u64 {
 
 /// Installs the state of this checkpoint at replica 3, and returns its sequence number.
 fn install_at(cluster: &mut Cluster, certificate: CheckpointCertificate) -> u64 {
-    let (sequence, state_root) = (certificate.sequence, certificate.state_root);
+    let sequence = certificate.sequence;
+    let state_root = certificate.state_root;
     let header = cluster.nodes[0].archive[&sequence].block.header.clone();
     cluster.nodes[3].executed = (sequence, certificate.id);
     cluster.input(3, Input::Ledger(FromLedger::StateInstalled { certificate, header: header.into() }));

@@ -220,7 +220,8 @@ fn headers_without_batches_do_not_hold_a_laggard_back() {
     cluster.loses = Box::new(|_, _, _| false);
     let asked = fetches(&cluster);
     cluster.request_every_ms(4, 0, 201..=400);
-    let (others, own) = (cluster.ordered(0).len(), cluster.ordered(3).len());
+    let others = cluster.ordered(0).len();
+    let own = cluster.ordered(3).len();
     assert!(own + 10 > others, "{own} of {others} blocks after a second");
     let is_alarm = |note: &Note| matches!(note, Note::BlockMissing { .. });
     assert!(!cluster.nodes[3].notes.iter().any(is_alarm), "all blocks are at hand");

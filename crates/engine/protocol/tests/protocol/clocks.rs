@@ -227,7 +227,9 @@ fn timers_restart_with_each_view() {
     cluster.run_ms(50);
     cluster.loses = Box::new(|_, _, message| matches!(message, Message::NewView(_)));
     cluster.kill(0);
-    let (mut view, mut since, mut window) = (0, cluster.now, 0);
+    let mut view = 0;
+    let mut since = cluster.now;
+    let mut window = 0;
     let mut views = 0;
     while views < 5 {
         let suspected = cluster.suspicions(3).len();
@@ -236,7 +238,8 @@ fn timers_restart_with_each_view() {
             assert!(cluster.now - since >= window, "view {view}: {} of {window}", cluster.now - since);
         }
         if cluster.view(3) > view {
-            (view, since) = (cluster.view(3), cluster.now);
+            view = cluster.view(3);
+            since = cluster.now;
             window = cluster.replica(3).status().timeout_us;
             views += 1;
         }

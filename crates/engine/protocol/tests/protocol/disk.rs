@@ -15,7 +15,8 @@ fn commits_sent(cluster: &Cluster, i: usize) -> usize {
 #[test]
 fn a_commit_waits_for_the_disk_and_a_prepare_does_not() {
     let mut cluster = Cluster::running(4);
-    let (prepares, commits) = (cluster.prepares(2).len(), commits_sent(&cluster, 2));
+    let prepares = cluster.prepares(2).len();
+    let commits = commits_sent(&cluster, 2);
     cluster.nodes[2].holds_disk = true;
     cluster.request(0, request(9, 1, b"x"));
     cluster.run_ms(20);
@@ -214,7 +215,8 @@ fn voting_state_is_never_persisted_before_its_block() {
     cluster.run_ms(300);
     for node in &cluster.nodes {
         let mut held = std::collections::BTreeSet::from([cluster.committee.genesis_id()]);
-        let (mut last, mut view) = (0, 0);
+        let mut last = 0;
+        let mut view = 0;
         for record in &node.disk {
             match record {
                 Record::Block(block) => {
@@ -224,7 +226,8 @@ fn voting_state_is_never_persisted_before_its_block() {
                 Record::Promise(promise) => {
                     assert!(held.contains(&promise.high_id));
                     assert!(promise.counter > last && promise.view.0 >= view);
-                    (last, view) = (promise.counter, promise.view.0);
+                    last = promise.counter;
+                    view = promise.view.0;
                 }
                 _ => {}
             }

@@ -94,7 +94,8 @@ fn next_epoch(is_federated: bool) -> Cluster {
         former_keys: [].into(),
     };
     let mut next = Cluster::new(4);
-    (next.committee, next.now) = (old.committee.after(&final_block).unwrap(), old.now);
+    next.committee = old.committee.after(&final_block).unwrap();
+    next.now = old.now;
     for (node, member) in next.nodes.iter_mut().zip(&next.committee.members) {
         let found = StartupFacts { state: base.sequence, log: Some(Epoch(0)), may_vote: true };
         let StartupStep::Enter { promise, .. } = entry(&next.committee, &base, &member.consensus_key, found)
@@ -102,7 +103,8 @@ fn next_epoch(is_federated: bool) -> Cluster {
             unreachable!("the state is there")
         };
         node.disk = vec![Record::Promise(promise.unwrap())];
-        (node.executed, node.executed_header) = (old.nodes[0].executed, old.nodes[0].executed_header.clone());
+        node.executed = old.nodes[0].executed;
+        node.executed_header = old.nodes[0].executed_header.clone();
     }
     next.base = Some(base);
     next
@@ -113,7 +115,8 @@ fn next_epoch(is_federated: bool) -> Cluster {
 fn the_first_change_ends_the_epoch_and_nothing_follows_it() {
     for is_federated in [false, true] {
         let mut cluster = settled(is_federated);
-        let (first, second) = (replacing(&cluster, 9), replacing(&cluster, 8));
+        let first = replacing(&cluster, 9);
+        let second = replacing(&cluster, 8);
         show(&mut cluster, &first, 0..1);
         show(&mut cluster, &second, 0..4);
         cluster.request(1, request(1, 2, b"after"));
@@ -282,7 +285,8 @@ fn replicas_that_executed_the_final_block_but_lost_its_proof_end_the_epoch_again
 fn the_next_epoch_starts_on_the_final_block_once_a_quorum_has_been_heard() {
     for is_federated in [false, true] {
         let mut cluster = next_epoch(is_federated);
-        let (sequence, state_root) = (Sequence(3), outvote_types::Digest::ZERO);
+        let sequence = Sequence(3);
+        let state_root = outvote_types::Digest::ZERO;
         for i in 1..4 {
             assert!((1..i).all(|i| cluster.replica(i).status().entering && cluster.nodes[i].disk.len() == 1));
             cluster.start(i, true);
@@ -314,12 +318,14 @@ fn a_replica_suspects_nobody_before_it_has_entered_the_epoch() {
 #[test]
 fn a_copy_from_the_previous_epoch_is_reminded_before_it_votes() {
     let mut cluster = next_epoch(false);
-    let (disk, executed) = (cluster.nodes[0].disk.clone(), cluster.nodes[0].executed);
+    let disk = cluster.nodes[0].disk.clone();
+    let executed = cluster.nodes[0].executed;
     cluster.start_all();
     cluster.run_ms(50);
     assert_eq!((cluster.committed(0), cluster.view(0)), (4, 0));
     cluster.kill(0);
-    (cluster.nodes[0].disk, cluster.nodes[0].executed) = (disk, executed);
+    cluster.nodes[0].disk = disk;
+    cluster.nodes[0].executed = executed;
     cluster.nodes[0].sent.clear();
     // It leads view 0, and the others do not notice that the link is a new one.
     cluster.start(0, true);
@@ -331,8 +337,10 @@ fn a_copy_from_the_previous_epoch_is_reminded_before_it_votes() {
 // H13, H14, D24, Scenario 55, Scenario 58
 #[test]
 fn a_new_log_is_created_after_the_state_and_has_voting_state_only_if_the_old_one_did() {
-    let (old, next) = (settled(false), next_epoch(false));
-    let (base, me) = (next.base.clone().unwrap(), ReplicaId(1));
+    let old = settled(false);
+    let next = next_epoch(false);
+    let base = next.base.clone().unwrap();
+    let me = ReplicaId(1);
     let first = promises(&next.nodes[1].disk).next();
     let ask = |key, state, log: Option<u64>, may_vote| {
         let found = StartupFacts { state: Sequence(state), log: log.map(Epoch), may_vote };

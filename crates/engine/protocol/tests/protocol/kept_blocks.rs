@@ -126,7 +126,8 @@ fn blocks_above_a_much_older_state_are_committed_again() {
     cluster.start(3, false);
     assert_eq!(cluster.committed(3), 8_400);
     let header = blocks[0].header.clone();
-    let (id, votes) = (header.body.id(), agreed(1).votes);
+    let id = header.body.id();
+    let votes = agreed(1).votes;
     let checkpoint = CheckpointCertificate { sequence: Sequence(1), id, state_root: Digest::ZERO, votes };
     cluster.input(
         3,
@@ -210,7 +211,8 @@ fn a_view_may_begin_at_any_distance_from_the_committed_block() {
     while cluster.view(1) < 300 {
         cluster.run_ms(100);
     }
-    let (locked, committed) = (cluster.replica(1).status().high_rank.sequence.0, cluster.committed(1));
+    let locked = cluster.replica(1).status().high_rank.sequence.0;
+    let committed = cluster.committed(1);
     assert!(locked > committed + 256, "{locked} is certified, and {committed} agreed on");
     cluster.loses = Box::new(|_, _, _| false);
     cluster.run_ms(1_000);

@@ -73,7 +73,8 @@ fn a_repeated_certificate_causes_no_second_commit_vote() {
 #[test]
 fn a_late_certificate_from_an_earlier_view_does_not_stop_its_requests_from_being_proposed() {
     let mut cluster = Cluster::isolated(4, Mode::Byzantine, 50);
-    let (first, pending) = (cluster.first_header().body.id(), request(9, 1, b"x"));
+    let first = cluster.first_header().body.id();
+    let pending = request(9, 1, b"x");
     let (dropped, batches) = cluster.block_at((0, 2), first, std::slice::from_ref(&pending));
     cluster.kill(0);
     cluster.loses = Box::new(|_, _, _| false);

@@ -146,7 +146,8 @@ fn certified_blocks_without_a_range_are_fetched_beyond_the_usual_budget() {
 /// A VIEWCHANGE for view 5 by a replica that is locked on this block.
 fn change_to_view_5(replica: u16, lock: &SignedHeader) -> Message {
     let certificate = certificate(Phase::Prepare, &lock.body, &[0, 2, 3]);
-    let (rank, id) = (certificate.rank(), certificate.id);
+    let rank = certificate.rank();
+    let id = certificate.id;
     let head = signed(ViewChangeHead { view: View(5), rank, id, replica: ReplicaId(replica) });
     Message::ViewChange(Box::new(ViewChange { head, certificate: Some(certificate), timeout: timeout(4) }))
 }
@@ -159,7 +160,8 @@ fn no_view_starts_on_a_missing_block_below_an_unreported_lock() {
     cluster.loses = Box::new(|_, _, _| true);
     let first = cluster.nodes[1].commits[0].block.header.clone();
     let on_top = |leader, view| block(leader, view, 2, first.body.id(), EPOCH_US, &[]).0;
-    let (missing, later) = (on_top(2, 2), on_top(3, 3));
+    let missing = on_top(2, 2);
+    let later = on_top(3, 3);
     cluster.give(0, 1, Message::Timeout(timeout(4)));
     cluster.give(2, 1, Message::Certificate(certificate(Phase::Prepare, &later.body, &[0, 2, 3])));
     let found = Block { header: later.clone(), batches: BoundedVec::default() };

@@ -77,7 +77,8 @@ fn hundreds_of_concurrent_clients_share_one_block() {
 
 /// Commits a block of requests from `clients`, and returns how long that took in microseconds.
 fn time_to_commit(cluster: &mut Cluster, clients: std::ops::Range<u8>, nonce: u64) -> u64 {
-    let (start, goal) = (cluster.now, cluster.ordered(0).len() + clients.len());
+    let start = cluster.now;
+    let goal = cluster.ordered(0).len() + clients.len();
     clients.for_each(|client| cluster.request(0, request(client, nonce, b"x")));
     while cluster.ordered(0).len() < goal {
         assert!(cluster.now < start + 100_000, "the requests were not committed");

@@ -93,7 +93,9 @@ fn hide_behind(filler: &[Request]) {
     let tunables = Tunables { in_flight_max: 1, batch_count_max: 1, ..Tunables::default() };
     let mut cluster = led_by_the_test(tunables);
     let status = cluster.replica(1).status();
-    let (mut next, mut parent, mut nonce) = (status.committed.0 + 1, status.committed_id, 0);
+    let mut next = status.committed.0 + 1;
+    let mut parent = status.committed_id;
+    let mut nonce = 0;
     while cluster.now < 5_000_000 && cluster.view(1) == 0 {
         nonce += 1;
         let work = [1, 2, 3].map(|i| request(10 + i, nonce, b"x"));
@@ -102,7 +104,8 @@ fn hide_behind(filler: &[Request]) {
             let requests = if turn == 100 { &work[..] } else { filler };
             let (header, batches) = block(0, 0, next, parent, EPOCH_US + cluster.now, requests);
             (1..4).for_each(|to| cluster.give(0, to, propose(&header, &batches)));
-            (next, parent) = (next + 1, header.body.id());
+            next = next + 1;
+            parent = header.body.id();
             cluster.run_us(2_000);
         }
     }
@@ -168,7 +171,8 @@ fn batches_that_a_leader_withholds_are_requested_from_the_others() {
 #[test]
 fn no_signature_is_checked_in_unrequested_batches() {
     let mut cluster = Cluster::running(4);
-    let (parent, now) = (cluster.replica(1).status().committed_id, EPOCH_US + cluster.now);
+    let parent = cluster.replica(1).status().committed_id;
+    let now = EPOCH_US + cluster.now;
     let (header, named) = block(0, 0, 2, parent, now, &[request(9, 1, b"x")]);
     let (_, unnamed) = block(3, 3, 2, parent, now, &[request(8, 1, b"y")]);
     cluster.give(0, 1, propose(&header, &[]));

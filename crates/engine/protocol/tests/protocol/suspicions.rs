@@ -214,7 +214,8 @@ fn evidence_against_a_leader_outlasts_an_earlier_temporary_suspicion() {
     cluster.run_ms(1_500);
     assert_eq!(cluster.suspicions(2), vec![Suspicion::RequestBypassed]);
     let parent = cluster.replica(2).status().committed_id;
-    let (next, now) = (cluster.committed(2) + 1, EPOCH_US + cluster.now);
+    let next = cluster.committed(2) + 1;
+    let now = EPOCH_US + cluster.now;
     for payload in [b"pay Ann", b"pay Bob"] {
         let (header, batches) = block(0, 0, next, parent, now, &[request(1, 1, payload)]);
         cluster.give(0, 2, propose(&header, &batches));

@@ -184,7 +184,8 @@ fn a_silent_leader() {
 fn a_leader_that_equivocates() {
     let mut stage = Stage::new(Some(0));
     let cluster = &stage.cluster;
-    let (parent, now) = (cluster.replica(1).status().committed_id, EPOCH_US + cluster.now);
+    let parent = cluster.replica(1).status().committed_id;
+    let now = EPOCH_US + cluster.now;
     let (ann, to_ann) = block(0, 0, 2, parent, now, &[request(1, 1, b"pay Ann")]);
     let (bob, to_bob) = block(0, 0, 2, parent, now, &[request(1, 1, b"pay Bob")]);
     stage.tell(

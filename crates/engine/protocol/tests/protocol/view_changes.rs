@@ -90,7 +90,8 @@ fn after_losses(mut seed: u64) -> Cluster {
 // each sender.
 #[test]
 fn a_repeated_head_never_shows_a_lower_lock() {
-    let (mut repeats, mut rises) = (0, 0);
+    let mut repeats = 0;
+    let mut rises = 0;
     // In one game by itself it may be that no view has to change, or that none is late to open.
     for node in (1..=40).flat_map(|seed| after_losses(seed).nodes) {
         let mut last: Option<ViewChangeHead> = None;

@@ -39,8 +39,10 @@ fn view_changes_sent(cluster: &Cluster) -> usize {
 #[test]
 fn a_new_view_is_ignored_unless_both_the_rank_and_the_id_of_its_base_are_proven() {
     let mut cluster = byzantine();
-    let (first, genesis) = (cluster.first_header().body, cluster.committee.genesis_id());
-    let (other, proof) = (Digest::of(b"another block"), certificate(Phase::Prepare, &first, &[0, 1, 3]));
+    let first = cluster.first_header().body;
+    let genesis = cluster.committee.genesis_id();
+    let other = Digest::of(b"another block");
+    let proof = certificate(Phase::Prepare, &first, &[0, 1, 3]);
     for (sequence, id, attached) in
         [(1, other, Some(proof.clone())), (2, first.id(), Some(proof)), (0, other, None), (1, genesis, None)]
     {

@@ -20,8 +20,10 @@ pub(crate) struct Alone {
 impl Alone {
     /// A replica that has just started for the first time.
     pub(crate) fn new(family: &Family, index: usize) -> Self {
-        let (now, wall) = (Instant(NOW_US), WallTime(WALL_US));
-        let (config, recovered) = (family.config(index), recovered(family));
+        let now = Instant(NOW_US);
+        let wall = WallTime(WALL_US);
+        let config = family.config(index);
+        let recovered = recovered(family);
         let (replica, actions) = Replica::recover(config, recovered, family.scheme(index), now, wall);
         let mut alone = Self {
             replica,

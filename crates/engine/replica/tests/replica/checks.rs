@@ -87,7 +87,8 @@ fn a_flood_of_jobs_fills_only_the_liars_own_bounded_queue() {
     let family = Family::of(4);
     let mut replica = one(&family, 0);
     let relay = large_relay(&family);
-    let (mut handed_out, mut refused) = (0, 0);
+    let mut handed_out = 0;
+    let mut refused = 0;
     for _ in 0..64 {
         let actions = give(&mut replica, Event::Frame { from: replica_id(2), bytes: relay.clone() });
         handed_out += jobs(&actions).len();

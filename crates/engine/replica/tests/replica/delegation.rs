@@ -30,9 +30,12 @@ impl Follower {
         let family = Family::of(n);
         let mut config = family.config(n - 1);
         config.tunables.delegation_signatures_min = Some(SIGNATURES_MIN);
-        let (now, wall) = (Instant(NOW_US), WallTime(WALL_US));
+        let now = Instant(NOW_US);
+        let wall = WallTime(WALL_US);
         let (replica, first) = Replica::recover(config, recovered(&family), family.scheme(n - 1), now, wall);
-        let (jobs, sent, notes) = (Vec::new(), Vec::new(), Vec::new());
+        let jobs = Vec::new();
+        let sent = Vec::new();
+        let notes = Vec::new();
         let mut follower =
             Self { family, n, replica, now_us: NOW_US, last: None, jobs, sent, logged_blocks: 0, notes };
         follower.perform(first);

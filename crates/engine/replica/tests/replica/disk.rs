@@ -8,12 +8,16 @@ use outvote_types::{Answer, Digest, Message, Phase, Reply, ResponseStatement, Se
 // R1, R7
 #[test]
 fn replies_to_clients_are_signed_with_the_replicas_own_index() {
-    let (family, replica, sequence) = (Family::of(4), replica_id(2), Sequence(3));
+    let family = Family::of(4);
+    let replica = replica_id(2);
+    let sequence = Sequence(3);
     let word = ReplySigner::new(family.scheme(2), &family.committee, replica);
-    let (id, result_root) = (Digest::of(b"block"), Digest::of(b"results"));
+    let id = Digest::of(b"block");
+    let result_root = Digest::of(b"results");
     let reply = Reply { sequence, id, result_root, replica };
     assert_eq!(word.on_block(sequence, id, result_root), family.sign(2, reply));
-    let (query, answer) = (Digest::of(b"question"), Answer::done(b"7".to_vec()));
+    let query = Digest::of(b"question");
+    let answer = Answer::done(b"7".to_vec());
     let outcome = ResponseStatement { question: query, sequence, answer: answer.digest(), replica };
     assert_eq!(word.sign_query_response(query, sequence, &answer), family.sign(2, outcome));
 }
@@ -63,7 +67,8 @@ fn votes_waiting_for_the_disk_are_dropped_when_the_right_to_vote_is_lost() {
     let mut alone = with_a_commit_that_waits(&family);
     // Signed or not.
     alone.replica.sign_ahead();
-    let (id, replica) = (Digest::of(b"forgotten"), replica_id(3));
+    let id = Digest::of(b"forgotten");
+    let replica = replica_id(3);
     let forgotten = Vote { phase: Phase::Commit, view: View(0), sequence: Sequence(100), id, replica };
     alone.hear(1, &Message::Commit(family.sign(3, forgotten)));
     assert!(alone.replica.status().observer);

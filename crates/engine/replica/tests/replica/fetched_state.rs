@@ -45,7 +45,9 @@ fn a_silent_peer_does_not_block_the_responses_of_others() {
     let mut replica = one(&family, 1);
     let after = outvote_types::Blob::default();
     let ask = |checkpoint: u64, to: usize| {
-        let (checkpoint, after, replica) = (Sequence(checkpoint), after.clone(), replica_id(1));
+        let checkpoint = Sequence(checkpoint);
+        let after = after.clone();
+        let replica = replica_id(1);
         let fetch = Fetch::Bucket { checkpoint, bucket: 3, after, replica };
         Event::FromLedger(FromLedger::FetchState { to: replica_id(to), fetch })
     };

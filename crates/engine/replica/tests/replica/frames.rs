@@ -12,11 +12,13 @@ use std::sync::Arc;
 fn a_shared_frame_is_handled_like_an_owned_one() {
     let family = Family::of(4);
     let mut alone = one(&family, 3);
-    let (mut first, mut last) = (one(&family, 3), one(&family, 3));
+    let mut first = one(&family, 3);
+    let mut last = one(&family, 3);
     let words = |actions: &[Action]| format!("{actions:?}");
     let mut is_refused = Vec::new();
     for (from, message) in &samples(&family) {
-        let (from, whole) = (replica_id(*from), encode(message));
+        let from = replica_id(*from);
+        let whole = encode(message);
         for bytes in [&whole[..whole.len() - 1], &whole[..]] {
             let own = Event::Frame { from, bytes: bytes.to_vec() };
             let shared = Event::Shared { from, frame: Arc::new(SharedFrame::new(Arc::from(bytes))) };

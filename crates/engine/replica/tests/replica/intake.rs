@@ -41,7 +41,8 @@ pub(crate) fn recovered(family: &Family) -> Recovered {
 }
 
 pub(crate) fn one(family: &Family, index: usize) -> Replica {
-    let (now, wall) = (Instant(NOW_US), WallTime(WALL_US));
+    let now = Instant(NOW_US);
+    let wall = WallTime(WALL_US);
     Replica::recover(family.config(index), recovered(family), family.scheme(index), now, wall).0
 }
 
@@ -123,7 +124,8 @@ fn junk_never_panics_and_changes_nothing() {
 pub(crate) fn samples(family: &Family) -> Vec<(usize, Message)> {
     let propose = family.propose(1, vec![family.request(1, 1, b"sample")]);
     let header = propose.header.clone();
-    let (view, sequence) = (View(0), Sequence(1));
+    let view = View(0);
+    let sequence = Sequence(1);
     let heartbeat = Heartbeat { view, proposed: sequence, committed: Sequence(0), replica: replica_id(0) };
     vec![
         (0, Message::Propose(Box::new(propose))),

@@ -58,7 +58,8 @@ fn a_vote_in_another_members_name_has_no_effect() {
     let family = Family::of(4);
     let mut alone = Alone::new(&family, 1);
     let before = alone.replica.status();
-    let (id, replica) = (Digest::of(b"no block"), replica_id(3));
+    let id = Digest::of(b"no block");
+    let replica = replica_id(3);
     let vote = Vote { phase: Phase::Commit, view: View(0), sequence: Sequence(1), id, replica };
     let forged = Message::Commit(family.sign(2, vote));
     for _ in 0..1_000 {

@@ -48,7 +48,8 @@ fn every_word_of_a_client() -> Vec<ToReplica> {
     let operations = BoundedVec::new(vec![operation]).unwrap();
     let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(7), operations };
     let request = Request { body: body.into(), signature: Signature([2; 64]) };
-    let (session, nonce) = (PublicKey([1; 32]), Nonce(7));
+    let session = PublicKey([1; 32]);
+    let nonce = Nonce(7);
     vec![
         ToReplica::Submit(BoundedVec::new(vec![request.clone(), request]).unwrap()),
         ToReplica::Watch(BoundedVec::new(vec![session]).unwrap()),
@@ -115,7 +116,8 @@ fn signed<B>(body: B) -> Signed<B> {
 }
 
 fn reply() -> Signed<Reply> {
-    let (id, result_root) = (Digest([7; 32]), Digest([8; 32]));
+    let id = Digest([7; 32]);
+    let result_root = Digest([8; 32]);
     signed(Reply { sequence: Sequence(9), id, result_root, replica: ReplicaId(2) })
 }
 
@@ -139,7 +141,9 @@ fn receipt_parts() -> ReceiptParts {
     let path = merkle::path(&[merkle::leaf(b"a"), merkle::leaf(b"b"), merkle::leaf(b"c")], 1).unwrap();
     let headers = || BoundedVec::new(vec![header()]).unwrap();
     let votes = BoundedVec::new(vec![(ReplicaId(0), Signature([9; 64]))]).unwrap();
-    let (view, sequence, id) = (View(2), Sequence(9), Digest([7; 32]));
+    let view = View(2);
+    let sequence = Sequence(9);
+    let id = Digest([7; 32]);
     let certificate = Certificate { phase: Phase::Commit, view, sequence, id, votes };
     let payload_leaf = PayloadLeaf {
         session: PublicKey([1; 32]),
@@ -165,11 +169,13 @@ fn receipt_parts() -> ReceiptParts {
 }
 
 fn every_word_of_a_replica() -> Vec<ToClient> {
-    let (session, nonce) = (PublicKey([1; 32]), Nonce(7));
+    let session = PublicKey([1; 32]);
+    let nonce = Nonce(7);
     let (leaf, answer) = leaf_and_answer();
     let hint = Hint { view: View(2), window_ms: 500, is_crowded: true };
     let operations = vec![OperationOutcome { kind: leaf.kind, answer: answer.clone() }];
-    let (request, operations) = (leaf.request, BoundedVec::new(operations).unwrap());
+    let request = leaf.request;
+    let operations = BoundedVec::new(operations).unwrap();
     let result = ProvenResult { position: 1, session, nonce, request, operations };
     let paths = Tree::new(vec![merkle::leaf(b"a"), merkle::leaf(b"b")]).paths(&[1]).unwrap();
     let bundle = Bundle { results: BoundedVec::new(vec![result]).unwrap(), paths };

@@ -47,7 +47,9 @@ fn every_certificate_needs_a_quorum_of_distinct_members_in_order() {
     for (signers, is_sound) in sound.map(|s| (s, true)).into_iter().chain(unsound.map(|s| (s, false))) {
         let timeout = TimeoutCertificate { view: View(3), votes: votes(signers) };
         assert_eq!(timeout.is_well_formed(four()), is_sound, "{signers:?}");
-        let (sequence, id, state_root) = (Sequence(8), Digest::of(b"block"), Digest::of(b"state"));
+        let sequence = Sequence(8);
+        let id = Digest::of(b"block");
+        let state_root = Digest::of(b"state");
         let stable = CheckpointCertificate { sequence, id, state_root, votes: votes(signers) };
         assert_eq!(stable.is_well_formed(four()), is_sound, "{signers:?}");
     }
@@ -71,7 +73,9 @@ fn a_certificate_has_the_rank_of_its_votes() {
 #[test]
 fn the_body_of_a_message_names_its_signer() {
     let replica = ReplicaId(3);
-    let (sequence, id, state_root) = (Sequence(8), Digest::of(b"block"), Digest::of(b"state"));
+    let sequence = Sequence(8);
+    let id = Digest::of(b"block");
+    let state_root = Digest::of(b"state");
     assert_eq!(CheckpointVote { sequence, id, state_root, replica }.signer(), replica);
     assert_eq!(Suspect { view: View(1), replica }.signer(), replica);
     assert_eq!(head(3, 2, 0, 1).signer(), replica);
@@ -191,7 +195,9 @@ fn the_limits_on_a_header_are_exact() {
 }
 
 fn vote(replica: u16, phase: Phase, view: u64, sequence: u64, block: &[u8]) -> Vote {
-    let (view, sequence, id) = (View(view), Sequence(sequence), Digest::of(block));
+    let view = View(view);
+    let sequence = Sequence(sequence);
+    let id = Digest::of(block);
     Vote { phase, view, sequence, id, replica: ReplicaId(replica) }
 }
 
@@ -206,7 +212,8 @@ fn votes_are_evidence_only_if_no_honest_behaviour_explains_them() {
     let of = |second: Vote| rule_of(&Evidence::Votes(signed(first), signed(second)));
     assert_eq!(of(vote(3, Phase::Prepare, 4, 7, b"b")), Some((3, Rule::TwoPrepares)));
     let commits = |a: &[u8], b: &[u8]| {
-        let (a, b) = (vote(1, Phase::Commit, 4, 7, a), vote(1, Phase::Commit, 4, 7, b));
+        let a = vote(1, Phase::Commit, 4, 7, a);
+        let b = vote(1, Phase::Commit, 4, 7, b);
         rule_of(&Evidence::Votes(signed(a), signed(b)))
     };
     assert_eq!(commits(b"a", b"b"), Some((1, Rule::TwoCommits)));
@@ -239,7 +246,8 @@ fn headers_and_new_views_are_evidence_only_as_a_pair_for_one_position() {
     let heads = [head(0, 5, 2, 9), head(1, 5, 3, 4), head(3, 5, 0, 0)];
     let openings =
         |a: NewViewBody, b: NewViewBody| rule_of(&Evidence::NewViews(signed(a).into(), signed(b).into()));
-    let (one, two) = (opening(5, &heads), opening(5, &heads[1..]));
+    let one = opening(5, &heads);
+    let two = opening(5, &heads[1..]);
     assert_eq!(openings(one.clone(), two.clone()), Some((1, Rule::TwoNewViews)));
     assert_eq!(openings(one.clone(), one.clone()), None);
     assert_eq!(openings(one.clone(), NewViewBody { view: View(9), ..two.clone() }), None);
@@ -276,7 +284,8 @@ fn each_rule_has_a_distinct_description_and_each_proof_a_distinct_id() {
 #[test]
 fn a_block_is_consistent_only_if_its_header_describes_its_batches_correctly() {
     let batch = Hashed::new(Batch { author: ReplicaId(1), lane_sequence: 7, ..Batch::default() });
-    let (named, root) = (batch.reference(), merkle::root(&[]));
+    let named = batch.reference();
+    let root = merkle::root(&[]);
     let block = |named: BatchRef, payload_root: Digest, batches: Vec<Hashed<Batch>>| {
         let batch_names = BoundedVec::truncated(vec![named]);
         let header = Header { batches: batch_names, payload_root, ..header(1, 1) };

@@ -45,7 +45,8 @@ pub(crate) fn signed<B>(body: B) -> Signed<B> {
 // Faults: F-K15, F-R07
 #[test]
 fn every_part_of_the_domain_changes_the_signed_bytes() {
-    let (cluster, config) = (Digest::of(b"cluster"), Digest::of(b"config"));
+    let cluster = Digest::of(b"cluster");
+    let config = Digest::of(b"config");
     let base = Domain::replicas(&cluster, Epoch(0), &config);
     let body = Digest::of(b"body");
     let bytes = base.signing_bytes(Kind::Prepare, &body);
@@ -64,7 +65,8 @@ fn every_part_of_the_domain_changes_the_signed_bytes() {
 /// M5, M9: a request's identity ignores its signature, a batch's identity covers it.
 #[test]
 fn request_ids_ignore_signatures_but_batch_ids_cover_them() {
-    let (a, b) = (request(1, 1), request(1, 2));
+    let a = request(1, 1);
+    let b = request(1, 2);
     assert_eq!(a.digest(), b.digest());
     let batch = |request| {
         Hashed::new(Batch { requests: BoundedVec::new(vec![request]).unwrap(), ..Batch::default() })

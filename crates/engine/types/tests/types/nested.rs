@@ -77,7 +77,8 @@ fn the_encoding_keeps_the_form_and_older_programs_read_only_the_flat_one() {
 /// M9, M15
 #[test]
 fn both_forms_share_an_id_but_neither_a_signed_digest_nor_a_batch_digest() {
-    let (flat, nested) = (flat(1, 5), nested(1, 5));
+    let flat = flat(1, 5);
+    let nested = nested(1, 5);
     assert_eq!((nested.digest(), nested::signed_digest(&flat.body)), (flat.digest(), flat.digest()));
     let signed = [&b"outvote/request/2"[..], &flat.digest().0].concat();
     assert_eq!(nested::signed_digest(&nested.body), Digest::of(&signed));

@@ -9,7 +9,8 @@ use outvote_types::{Mode, Quorum, QuorumError, ReplicaId, View};
 fn quorums_intersect_in_an_honest_replica_for_every_n() {
     for n in 4..=MAX_REPLICAS {
         let quorum = Quorum::of(Mode::Byzantine, n).unwrap();
-        let (q, f) = (quorum.quorum(), quorum.f());
+        let q = quorum.quorum();
+        let f = quorum.f();
         assert_eq!(q, (n + f + 1).div_ceil(2), "both formulas agree at n = {n}");
         assert!(2 * q - n > f, "two quorums share an honest member at n = {n}");
         assert!(2 * (q - 1) < n + f + 1, "one fewer would not do at n = {n}");

@@ -33,7 +33,8 @@ fn replacing_leaves_gives_the_same_tree_as_building_it_from_the_new_leaves() {
 // M11
 #[test]
 fn a_tree_that_grows_leaf_by_leaf_has_the_root_over_all_of_them() {
-    let (mut leaves, mut growing) = (Vec::new(), merkle::IncrementalRoot::default());
+    let mut leaves = Vec::new();
+    let mut growing = merkle::IncrementalRoot::default();
     for number in 0..130u32 {
         assert_eq!(growing.root(), merkle::Tree::new(leaves.clone()).root(), "{number} leaves");
         leaves.push(merkle::leaf(&number.to_le_bytes()));
@@ -113,16 +114,19 @@ fn a_multiproof_agrees_with_the_individual_proofs() {
 /// The results of consecutive requests whose operations got these responses, and the tree over
 /// their leaves.
 fn answered(requests: &[&[&str]]) -> (Vec<ProvenResult>, Tree) {
-    let (mut results, mut leaves) = (Vec::new(), Vec::new());
+    let mut results = Vec::new();
+    let mut leaves = Vec::new();
     for (texts, number) in requests.iter().zip(1u8..) {
-        let (position, request) = (u32::try_from(leaves.len()).unwrap(), Digest([number; 32]));
+        let position = u32::try_from(leaves.len()).unwrap();
+        let request = Digest([number; 32]);
         let answers = texts.iter().map(|text| Answer::done(text.as_bytes().to_vec()));
         let kind = ResultKind::Applied;
         let operations: Vec<_> = answers.map(|answer| OperationOutcome { kind, answer }).collect();
         leaves.extend(operations.iter().zip(0u32..).map(|(OperationOutcome { kind, answer }, index)| {
             ResultLeaf { request, index, kind: *kind, answer: answer.digest() }.digest()
         }));
-        let (session, nonce) = (PublicKey([1; 32]), Nonce(u64::from(number)));
+        let session = PublicKey([1; 32]);
+        let nonce = Nonce(u64::from(number));
         let operations = BoundedVec::new(operations).unwrap();
         results.push(ProvenResult { position, session, nonce, request, operations });
     }
@@ -166,9 +170,11 @@ fn a_bundle_of_more_operations_than_replicas_send_proves_nothing() {
 // Faults: F-M18, F-M19
 #[test]
 fn a_multiproof_has_only_one_valid_encoding() {
-    let (leaves, positions) = (leaves(21), [2, 3, 7, 20]);
+    let leaves = leaves(21);
+    let positions = [2, 3, 7, 20];
     let tree = Tree::new(leaves.clone());
-    let (paths, shown) = (tree.paths(&positions).unwrap(), placed(&leaves, &positions));
+    let paths = tree.paths(&positions).unwrap();
+    let shown = placed(&leaves, &positions);
     let with = |siblings: &[Digest]| {
         let siblings = BoundedVec::truncated(siblings.to_vec());
         MultiProof { siblings, ..paths.clone() }

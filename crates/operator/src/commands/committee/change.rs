@@ -59,11 +59,12 @@ struct OperatorSession {
 
 impl OperatorSession {
     fn open(home_dir: &HomeDir) -> Result<Self, Failure> {
-        let (runtime, operator) = (runtime()?, operator_of(home_dir)?);
+        let runtime = runtime()?;
+        let operator = operator_of(home_dir)?;
         runtime.block_on(following::may_follow(home_dir))?;
         let open = runtime.block_on(operator.changes()).map_err(refused)?;
-        let (key, file) =
-            (NodeDir::new(home_dir.path()).keys()?.consensus.public_key(), operator.committee());
+        let key = NodeDir::new(home_dir.path()).keys()?.consensus.public_key();
+        let file = operator.committee();
         let own = (0..).zip(file.committee.members.iter()).find(|(_, member)| member.consensus_key == key);
         let me = own.ok_or_else(|| refused(ChangeRejection::NoMember))?.0;
         Ok(Self { runtime, operator, connector: home_dir.connector().clone(), me, open })
@@ -118,10 +119,11 @@ impl OperatorSession {
     /// Refuses a new machine that has the address of a member that stays. Returns a warning for
     /// each new machine that does not answer at its address.
     fn check_addresses(&self, joining: &[Learner], leave: &[u16]) -> Result<Vec<String>, Failure> {
-        let (file, mut warnings) = (self.operator.committee(), Vec::new());
+        let file = self.operator.committee();
+        let mut warnings = Vec::new();
         for new in joining {
-            let (address, answered) =
-                (&new.address, self.runtime.block_on(self.operator.probe(&new.address)));
+            let address = &new.address;
+            let answered = self.runtime.block_on(self.operator.probe(&new.address));
             if answered == Some(new.member.link_key) {
                 continue;
             }
@@ -271,7 +273,9 @@ fn print_approval(mut summary: ChangeSummary, me: u16, output: Output) -> Result
     summary.approved_by.sort_unstable();
     summary.approved_by.dedup();
     output.print(&summary, |summary| {
-        let (id, given, needed) = (short(&summary.id), summary.approved_by.len(), summary.needed);
+        let id = short(&summary.id);
+        let given = summary.approved_by.len();
+        let needed = summary.needed;
         if given < needed {
             format!("The change has {given} of the {needed} approvals that it needs. The other operators run this on their own machines: outvote committee approve {id}")
         } else {
@@ -285,7 +289,8 @@ fn newcomers(given: &[String]) -> Result<Vec<Learner>, Failure> {
     let parts = given.iter().map(|text| IdentityFields::read(text)).collect::<Result<Vec<_>, _>>()?;
     check_distinct(given, &parts)?;
     let newcomer = |(given, part): (&String, &IdentityFields)| {
-        let (entry, http) = (entry(part)?, public_web_address(&part.http, &part.address).unwrap_or_default());
+        let entry = entry(part)?;
+        let http = public_web_address(&part.http, &part.address).unwrap_or_default();
         Ok(Learner {
             member: entry.member,
             address: entry.address,
@@ -347,7 +352,9 @@ pub struct Announce {
 
 impl Announce {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let (runtime, operator, address) = (runtime()?, operator_of(&self.home_dir)?, self.address.as_str());
+        let runtime = runtime()?;
+        let operator = operator_of(&self.home_dir)?;
+        let address = self.address.as_str();
         runtime.block_on(following::may_follow(&self.home_dir))?;
         let announcing = operator.announce(address, self.http.as_ref().map(PublicAddress::as_str));
         let notified = runtime.block_on(announcing).map_err(refused)?;

@@ -73,7 +73,8 @@ impl Create {
             .zip(&identities)
             .map(|(given, identity)| name_of(given, identity))
             .collect();
-        let (mode, agreed) = (create.mode.into(), create.agreed.parameters());
+        let mode = create.mode.into();
+        let agreed = create.agreed.parameters();
         let (rules, text) = match &create.from {
             // The snapshot's state determines the rules version.
             Some(from) => {
@@ -187,7 +188,8 @@ pub(super) fn check_distinct(given: &[String], identities: &[IdentityFields]) ->
             } else {
                 continue;
             };
-            let (earlier_argument, later_argument) = (shown(&given[earlier]), shown(&given[later]));
+            let earlier_argument = shown(&given[earlier]);
+            let later_argument = shown(&given[later]);
             return Err(Failure::usage(format!(
                 "replica {earlier} (`{earlier_argument}`) and replica {later} (`{later_argument}`) have {what}"
             )));

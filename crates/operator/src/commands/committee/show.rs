@@ -97,7 +97,8 @@ pub struct Fetch {
 
 impl Fetch {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let (runtime, known) = (runtime()?, self.home_dir.committee()?);
+        let runtime = runtime()?;
+        let known = self.home_dir.committee()?;
         let also: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
         let dir = self.home_dir.dir();
         let (found, problem) =
@@ -110,14 +111,16 @@ impl Fetch {
                 }
             };
         let latest = &found.latest;
-        let (committee, is_later) = (&latest.file.committee, latest.file.committee != known.committee);
+        let committee = &latest.file.committee;
+        let is_later = latest.file.committee != known.committee;
         if !is_later && !has_answered(&runtime.block_on(gather(dir.connector(), latest.file.clone()))?) {
             return Err(Failure::failed(format!(
                 "none of the replicas in your committee file responds. Ask a current member for an address \
                  from `outvote committee show`, and pass it with --from{problem}"
             )));
         }
-        let (name, is_recent) = (committee.config_digest().to_hex(), seen::is_recent(&self.home_dir));
+        let name = committee.config_digest().to_hex();
+        let is_recent = seen::is_recent(&self.home_dir);
         // H23: after a long time without contact, a later committee is accepted only if the user
         // supplies its digest.
         match &self.committee {
@@ -141,7 +144,8 @@ impl Fetch {
                 self.home_dir.committee_path()?
             }
         };
-        let (epoch, n) = (committee.epoch.0, committee.members.len());
+        let epoch = committee.epoch.0;
+        let n = committee.members.len();
         let result = json!({"committee": name, "epoch": epoch, "members": n, "file": path.to_string_lossy()});
         output.print(&result, |_| format!("committee {name} (epoch {epoch}) is saved in {}", path.display()))
     }

@@ -53,7 +53,9 @@ struct Size {
 
 impl Size {
     fn of(mode: Mode, quorum: Quorum) -> Self {
-        let (mode, n, f) = (mode.name(), quorum.n(), quorum.f());
+        let mode = mode.name();
+        let n = quorum.n();
+        let f = quorum.f();
         Self { mode, n, f, quorum: quorum.quorum(), words: format!("{mode}: {quorum}") }
     }
 }
@@ -76,7 +78,8 @@ impl ChangeSummary {
         for ((member, address), replica) in
             file.committee.members.iter().zip(&file.addresses).zip(&report.replicas)
         {
-            let (id, label) = (usize::from(replica.id), replica_label(replica));
+            let id = usize::from(replica.id);
+            let label = replica_label(replica);
             match place(member) {
                 None => lines.push(format!("leaves:  {label} at {address}")),
                 Some(new) if new != id => {

@@ -145,7 +145,8 @@ fn rules(report: &ClusterStatus, findings: &mut Vec<Finding>) {
 /// Reports which faults the cluster tolerates. An even number of federated replicas gets a note,
 /// because one fewer would tolerate as many.
 fn trust(report: &ClusterStatus) -> Finding {
-    let (fault_tolerance, n) = (status::fault_tolerance(report), report.n);
+    let fault_tolerance = status::fault_tolerance(report);
+    let n = report.n;
     if report.mode == Mode::Federated && n.is_multiple_of(2) {
         let message = format!(
             "{fault_tolerance}. A cluster of {} would tolerate as many failures",
@@ -373,7 +374,8 @@ fn clocks(report: &ClusterStatus, replicas: &[MemberStatus], findings: &mut Vec<
     }
     // In crash-tolerant mode, a single reading is its own majority.
     let readings = replicas.iter().filter(|replica| replica.clock_ahead_us.is_some()).count();
-    let (mut right, mut unknown) = (Vec::new(), Vec::new());
+    let mut right = Vec::new();
+    let mut unknown = Vec::new();
     for replica in replicas.iter().filter(|replica| replica.reachable) {
         let id = replica.id.to_string();
         match replica.clock_ahead_us.filter(|_| readings > 1) {

@@ -19,7 +19,9 @@ pub(super) fn report_unreachable(
     stopped: &StoppedReplicas,
 ) -> Finding {
     let subject = format!("replica {}", replica.id);
-    let (address, other, reached_by) = (&replica.address, &replica.other_cluster, &replica.reached_by);
+    let address = &replica.address;
+    let other = &replica.other_cluster;
+    let reached_by = &replica.reached_by;
     if !other.is_empty() {
         return Finding::fail(
             subject,
@@ -84,7 +86,8 @@ pub(super) fn check_connections(replica: &MemberStatus, all: &[MemberStatus]) ->
          `outvote committee set-address HOST:PORT`, or a firewall blocks the connection. In each pair, the \
          replica with the lower number opens the connection"
     };
-    let (id, names) = (replica.id, missed.iter().map(|other| other.id.to_string()).collect::<Vec<_>>());
+    let id = replica.id;
+    let names = missed.iter().map(|other| other.id.to_string()).collect::<Vec<_>>();
     Some(Finding::fail(
         format!("replica {id}: links"),
         format!("replica {id} cannot connect to {}, although this machine can", replica_list(&names)),

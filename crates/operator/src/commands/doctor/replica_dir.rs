@@ -40,7 +40,8 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
         .file_name()
         .map_or_else(|| path.display().to_string(), |name| name.to_string_lossy().into_owned());
     let home = NodeDir::new(path);
-    let (consensus, link) = (home.consensus_key(), home.link_key());
+    let consensus = home.consensus_key();
+    let link = home.link_key();
     let keys = [(&consensus, KeyRole::Consensus), (&link, KeyRole::Link)];
     let mut public = Vec::new();
     // When run as root, check the keys as their owner, because that user runs the replica.
@@ -138,7 +139,8 @@ fn owner_of(home: &Path) -> Option<u32> {
 
 /// Advises a user without sufficient permissions to run the check as the directory's owner.
 pub(super) fn run_as_owner_hint(home: &Path) -> String {
-    let (owner, home) = (owner_of(home), shell_word(home));
+    let owner = owner_of(home);
+    let home = shell_word(home);
     let Some(owner) = owner else {
         return "sign in as the directory's owner, and run this command again".into();
     };
@@ -155,7 +157,8 @@ fn membership(name: &str, home: &NodeDir, own: Member, survey: Option<&Survey>) 
             return Finding::fail(subject, error.to_string(), fix);
         }
     };
-    let (members, code) = (&lineage.present().members, learner_code(&own));
+    let members = &lineage.present().members;
+    let code = learner_code(&own);
     let mut newcomers = survey.iter().flat_map(|(_, report)| &report.changes).flat_map(|change| &change.come);
     match members.iter().position(|member| *member == own) {
         Some(id) => Finding::pass(
@@ -220,7 +223,8 @@ fn is_hung(flush: &std::io::Result<Duration>) -> bool {
 }
 
 fn disk(name: &str, home: &Path, flush: std::io::Result<Duration>, findings: &mut Vec<Finding>) {
-    let (subject, data) = (format!("{name}: disk"), data_dir(home));
+    let subject = format!("{name}: disk");
+    let data = data_dir(home);
     let path = data.as_path();
     // Measuring the space creates a file, which a hung disk would never finish.
     if is_hung(&flush) {

@@ -32,7 +32,8 @@ pub(super) fn response_to(frame: &[u8]) -> Option<Vec<u8>> {
 async fn read(connector: &Connector, token: &JoinToken) -> Option<ClockReading> {
     let (mut reader, mut writer) =
         connector.connect(&inviter_address(token), token.inviter, &Limits::default()).await.ok()?;
-    let (asked_us, asked_at) = (now_us(), Instant::now());
+    let asked_us = now_us();
+    let asked_at = Instant::now();
     writer.send(&[request(token.kind)]).await.ok()?;
     loop {
         if let ToClient::Report { json, .. } = decode(&reader.next().await.ok()??).ok()? {

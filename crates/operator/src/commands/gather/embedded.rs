@@ -18,7 +18,8 @@ use outvote_session::handovers::with_handovers;
 pub(super) fn set_addresses(dir: &ReplicaDir, address: &str, http: &str, name: &str) -> Result<(), Failure> {
     let _lock = DataLock::open(dir.home.root()).map_err(NodeError::from)?;
     dir.home.note_address(address, http, name)?;
-    let (Learner { address, http, name, .. }, mut file) = (dir.identity()?, dir.home.load_committee()?);
+    let Learner { address, http, name, .. } = dir.identity()?;
+    let mut file = dir.home.load_committee()?;
     file.addresses = vec![address];
     let text = with_handovers(&file.with_http([http]).to_toml_with_names(&[name]), &dir.home.handovers()?);
     files::replace_public(&dir.home.committee(), text.as_bytes())

@@ -123,7 +123,8 @@ pub(super) fn report_running_replica(context: &Context<'_>, file: &CommitteeFile
 
 fn describe_membership(context: &Context<'_>, file: &CommitteeFile) -> Result<(Value, String), Failure> {
     let committee = &file.committee;
-    let (mode, quorum) = (committee.mode.name(), committee.quorum().map_err(Failure::failed)?);
+    let mode = committee.mode.name();
+    let quorum = committee.quorum().map_err(Failure::failed)?;
     let id = committee.members.iter().position(|member| *member == context.dir.own);
     let role = id.map_or_else(|| "no longer a member".into(), |id| format!("replica {id}"));
     let event = json!({"event": "joined", "id": id, "mode": mode, "n": quorum.n(), "cluster": committee.cluster_id().to_hex()});

@@ -75,9 +75,11 @@ impl<'a> Inviter<'a> {
         operator: Operator,
         open_changes: &[PendingChange],
     ) -> Result<Self, Failure> {
-        let (options, home) = (context.options, context.dir.home.root());
+        let options = context.options;
+        let home = context.dir.home.root();
         let present = operator.committee().committee;
-        let (replaces, count) = (options.replace.map(ReplicaId), present.members.len());
+        let replaces = options.replace.map(ReplicaId);
+        let count = present.members.len();
         if let Some(id) = replaces.filter(|id| id.index() >= count) {
             let last = count - 1;
             return Err(Failure::usage(format!(
@@ -101,8 +103,8 @@ impl<'a> Inviter<'a> {
                 {
                     operator.withdraw(open.change.id()).await.map_err(refused)?;
                 }
-                let (secret, expires) =
-                    (random_bytes()?, WallTime(now_us().saturating_add(TOKEN_LIFETIME_US)));
+                let secret = random_bytes()?;
+                let expires = WallTime(now_us().saturating_add(TOKEN_LIFETIME_US));
                 let replaces =
                     if options.invite { replaces } else { old.as_ref().and_then(|old| old.replaces) };
                 let new = OpenInvitation {
@@ -186,7 +188,8 @@ impl<'a> Inviter<'a> {
         if wanted == 0 {
             return Err(Failure::usage("--expect lists only members. Add the code of each new machine"));
         }
-        let (own, OpenInvitation { secret, expires, .. }) = (self.context.dir.own, &self.invitation);
+        let own = self.context.dir.own;
+        let OpenInvitation { secret, expires, .. } = &self.invitation;
         let address = self.operator.place_of(&own).map(|place| place.address).unwrap_or_default();
         let Routes { route, outside_relays, member_relays } = Routes::of(&self.context.dir.home, address)?;
         let token = JoinToken {
@@ -200,8 +203,9 @@ impl<'a> Inviter<'a> {
             anchor: Anchor::to_carry(&self.present),
             kind: TokenKind::Join,
         };
-        let (is_local_only, advice, token) =
-            (relays::is_local_only(&token), relays::advice(&token), token.to_text());
+        let is_local_only = relays::is_local_only(&token);
+        let advice = relays::advice(&token);
+        let token = token.to_text();
         let whom = if wanted == 1 { "the new machine's owner".into() } else { format!("{wanted} friends") };
         let text = match self.machines_of_meeting() {
             Some(_) => format!(
@@ -222,10 +226,12 @@ impl<'a> Inviter<'a> {
 
     /// Waits until enough machines have applied, and returns the plan that adds them.
     async fn wait_for_machines(&self) -> Result<JoinPlan, Failure> {
-        let (terminal, options) = (&self.context.terminal, self.context.options);
+        let terminal = &self.context.terminal;
+        let options = self.context.options;
         let mut replica =
             InviterConnection::new(self.context.dir.local_address()?, self.context.dir.own.link_key);
-        let (wanted, mut is_offering_three) = (self.wanted(), false);
+        let wanted = self.wanted();
+        let mut is_offering_three = false;
         loop {
             let mut machines = self.applicants(&mut replica).await?;
             let is_expected = |one: &Applicant| options.expect.contains(&learner_code(&one.member));
@@ -285,7 +291,8 @@ impl<'a> Inviter<'a> {
     }
 
     fn plan_for(&self, machines: Vec<Applicant>) -> JoinPlan {
-        let (count, leave) = (self.present.members.len(), self.invitation.replaces);
+        let count = self.present.members.len();
+        let leave = self.invitation.replaces;
         let keeps_mode = leave.is_some() || count >= BYZANTINE_MIN;
         let usual = if keeps_mode { self.present.mode } else { usual_mode(count + machines.len()) };
         let mode = self.context.options.mode.map_or(usual, Mode::from);
@@ -299,7 +306,8 @@ impl<'a> Inviter<'a> {
 
     /// Publishes the plan to the applicants, and asks this machine's owner to confirm it.
     async fn confirm(&mut self, mut plan: JoinPlan) -> Result<JoinPlan, Failure> {
-        let (roster, home) = (self.roster(&plan)?, self.context.dir.home.root());
+        let roster = self.roster(&plan)?;
+        let home = self.context.dir.home.root();
         self.save_plan(&plan)?;
         if let Some(id) = plan.leave {
             let warning = self.context.hooks.removal_warning().map(|warning| format!(" {warning}."));
@@ -354,7 +362,8 @@ impl<'a> Inviter<'a> {
         let id = match open.iter().find(|open| is_planned(plan, &open.change)) {
             Some(open) => open.change.id(),
             None => {
-                let (leave, come) = (plan.leave.into_iter().collect(), self.roster(plan)?.newcomers);
+                let leave = plan.leave.into_iter().collect();
+                let come = self.roster(plan)?.newcomers;
                 let proposal = self
                     .operator
                     .draft(MembershipChangeRequest { mode: Some(plan.mode), leave, come })

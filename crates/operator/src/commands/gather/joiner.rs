@@ -231,7 +231,9 @@ async fn on_waiting_list(
 
 /// H29: asks the owner to confirm the committee that the plan produces, and saves the answer.
 async fn confirm(context: &Context<'_>, handle: &NodeHandle, plan: &JoinPlan) -> Result<(), Failure> {
-    let (options, home, present) = (context.options, handle.home(), &handle.committee().committee);
+    let options = context.options;
+    let home = handle.home();
+    let present = &handle.committee().committee;
     let roster = Roster::of(plan, present, &handle.machine_names())
         .map_err(|reason| Failure::rejected(format!("the inviter's plan is invalid: {reason}")))?;
     let earlier = Confirmation::load(home);

@@ -21,7 +21,8 @@ pub(super) fn settings(options: &Gather, home: Option<&NodeDir>) -> Result<Overl
         config = Settings::load_with(&home.config(), [])?.overlay.unwrap_or_default();
     } else if options.address.is_none() {
         overlay::require()?;
-        (config.mdns, config.port_mapping) = (true, true);
+        config.mdns = true;
+        config.port_mapping = true;
     }
     config.mdns &= !options.no_mdns;
     config.port_mapping &= !options.no_port_mapping;
@@ -131,7 +132,8 @@ pub(super) struct Routes {
 impl Routes {
     /// Returns the routes to the running replica in `home`, which has announced `address`.
     pub(super) fn of(home: &NodeDir, address: String) -> Result<Self, Failure> {
-        let (contact, configured) = (overlay::contact(home)?, overlay::load_config(home)?.relays);
+        let contact = overlay::contact(home)?;
+        let configured = overlay::load_config(home)?.relays;
         let (outside, members) = contact.relays.into_iter().partition(|relay| configured.contains(relay));
         let route = match key_in_address(&address) {
             Some(_) => InviterRoute::Key(BoundedVec::truncated(contact.addresses)),

@@ -66,8 +66,10 @@ impl ReplicaDir {
     /// Opens the directory of a member that continues in a successor. It keeps its keys, and the
     /// address and name that its old cluster knew.
     pub(super) fn open_survivor(options: &Gather) -> Result<Self, Failure> {
-        let (home, dir) = (NodeDir::new(&options.home), ClientDir::of_replica(&options.home));
-        let (own, file) = (public_keys(&home.keys()?), dir.committee()?);
+        let home = NodeDir::new(&options.home);
+        let dir = ClientDir::of_replica(&options.home);
+        let own = public_keys(&home.keys()?);
+        let file = dir.committee()?;
         if let Some(id) = file.committee.members.iter().position(|member| *member == own)
             && !home.has_address()
         {
@@ -83,7 +85,8 @@ impl ReplicaDir {
 
     /// Creates a directory with new keys, which belongs to no cluster yet.
     pub(super) fn create(options: &Gather) -> Result<Self, Failure> {
-        let (address, settings) = (options.address.as_ref(), relays::settings(options, None)?);
+        let address = options.address.as_ref();
+        let settings = relays::settings(options, None)?;
         let listen =
             options.listen.or(address.map(PublicAddress::listen)).unwrap_or(NewReplica::DEFAULT_LISTEN);
         let http = options.http.unwrap_or(Settings::default().network.http);
@@ -103,8 +106,10 @@ impl ReplicaDir {
 
     /// Lets the owner correct a name or an address, such as a port that was in use.
     fn update(&self, options: &Gather) -> Result<(), Failure> {
-        let (before, (address, _, name)) = (configured_addresses(self.home.root())?, self.noted());
-        let (is_embedded, name) = (self.is_embedded()?, options.name.clone().unwrap_or(name));
+        let before = configured_addresses(self.home.root())?;
+        let (address, _, name) = self.noted();
+        let is_embedded = self.is_embedded()?;
+        let name = options.name.clone().unwrap_or(name);
         let moved = options.address.as_ref().filter(|new| is_embedded || new.as_str() != address);
         let peer = options.listen.or(moved.map(PublicAddress::listen)).unwrap_or(before.peer);
         let mut after = ListenAddresses { peer, http: options.http.unwrap_or(before.http) };

@@ -31,7 +31,8 @@ pub(super) fn run(dir: &Path, skips_damaged: bool, hooks: &dyn Hooks, output: Ou
     fs::remove_dir_all(&scratch).map_err(|error| files::cannot("remove", &scratch, &error))?;
     let (summary, has_lost_keys) = rebuilt?;
     let result = if has_lost_keys { "can only start or join a successor" } else { "can be restored" };
-    let (shown, age) = (dir.display(), age(&summary));
+    let shown = dir.display();
+    let age = age(&summary);
     let verdict = format!("The backup in {shown} {result}, and is {age} old. Nothing was changed.");
     print(dir, &summary, output, &verdict)
 }

@@ -27,9 +27,11 @@ pub(super) async fn follow(
     let StartedReplica { handle, own, .. } = replica;
     let home = NodeDir::new(handle.home());
     let previous: Vec<_> = renewal::previous_keys(&home)?.iter().map(KeyPair::public_key).collect();
-    let (mut shown, delay) = (String::new(), RemedyDelay::default());
+    let mut shown = String::new();
+    let delay = RemedyDelay::default();
     let id = loop {
-        let (report, lineage) = (handle.report(), handle.lineage());
+        let report = handle.report();
+        let lineage = handle.lineage();
         let place =
             (0..).zip(lineage.present().members.iter()).find(|(_, member)| *member == own).map(|(id, _)| id);
         if let Some(me) = place.filter(|me| report.entered.contains(me)) {

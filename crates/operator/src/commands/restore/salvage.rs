@@ -65,7 +65,8 @@ fn replace_keys(backup: &Backup) -> Result<(), Failure> {
         KeyFile::save(&path, role, &KeyPair::generate().map_err(Failure::failed)?)
             .map_err(Failure::failed)?;
     }
-    let ((address, http, name), link_key) = (own_address(backup)?, home.keys()?.link.public_key());
+    let (address, http, name) = own_address(backup)?;
+    let link_key = home.keys()?.link.public_key();
     let address = if key_in_address(&address).is_some() { key_address(&link_key) } else { address };
     Ok(home.note_address(&address, &http, &name)?)
 }

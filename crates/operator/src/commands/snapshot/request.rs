@@ -20,7 +20,8 @@ pub struct Request {
 
 impl Request {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let (request, file) = (Consent::request(&self.file)?.to_hex(), self.file.display());
+        let request = Consent::request(&self.file)?.to_hex();
+        let file = self.file.display();
         output.print(&json!({"request": request, "file": self.file.to_string_lossy()}), |_| {
             format!(
                 "1. All operators stop their replicas. Stop the leader last (`outvote status` shows \

@@ -31,7 +31,8 @@ impl Restore {
 
     pub(in crate::commands) fn run(self, output: Output) -> Result<(), Failure> {
         let home = NodeDir::new(self.home_dir.path());
-        let (source, shown) = (SnapshotSource::open(&self.file)?, home.root().display());
+        let source = SnapshotSource::open(&self.file)?;
+        let shown = home.root().display();
         source.check_disk_space(home.root(), 1)?;
         let skipped = source.restore(&home, self.skip_missing_blobs)?;
         if skipped > 0 {

@@ -58,7 +58,9 @@ impl Save {
             saving.skip_missing_blobs();
         }
         let saving = Arc::new(saving);
-        let (task, own, hooks) = (self.clone(), Arc::clone(&saving), Arc::clone(hooks));
+        let task = self.clone();
+        let own = Arc::clone(&saving);
+        let hooks = Arc::clone(hooks);
         let runtime = multi_thread_runtime()?;
         let work = runtime.spawn_blocking(move || task.write(&*hooks, &own));
         let done = runtime.block_on(unless_stopped(async { work.await.map_err(Failure::failed)? }));
@@ -73,7 +75,9 @@ impl Save {
         shown["file"] = json!(self.file.to_string_lossy());
         shown["key"] = json!(key.to_string_lossy());
         output.print(&shown, |shown| {
-            let (file, key, words) = (self.file.display(), key.display(), to_text(shown));
+            let file = self.file.display();
+            let key = key.display();
+            let words = to_text(shown);
             format!(
                 "Saved {file}. {words}\n\
                  Keep {key} with the snapshot: that key signs the handover to the new cluster, \
@@ -100,7 +104,8 @@ impl Save {
         if !consents.is_empty() {
             return Err(Failure::usage("with --signed, pass only your own replica directory as --home"));
         }
-        let (mut replicas, mut application) = (Vec::new(), None);
+        let mut replicas = Vec::new();
+        let mut application = None;
         for home in &homes {
             let replica = open_replica(hooks, home, application.as_deref())?;
             application = replica.application()?;
@@ -121,7 +126,8 @@ impl Save {
     /// Returns the replica directories, and the lock files that prevent a demo from starting in
     /// them.
     fn homes(&self) -> Result<(Vec<PathBuf>, Vec<Lock>), Failure> {
-        let (mut homes, mut locks) = (Vec::new(), Vec::new());
+        let mut homes = Vec::new();
+        let mut locks = Vec::new();
         for path in &self.homes {
             let home_dir = ClusterDir::new(path);
             let own = home_dir.homes();

@@ -41,7 +41,9 @@ impl Sign {
         // Mark the directory before printing the signatures, because from then on the data may
         // continue in another cluster.
         SnapshotMarker::Signed.mark(home)?;
-        let (replica, block, signed) = (consent.replica(), consent.block(), hex::encode(consent.to_bytes()));
+        let replica = consent.replica();
+        let block = consent.block();
+        let signed = hex::encode(consent.to_bytes());
         output
             .print(&json!({"replica": replica.0, "block": block.0, "signed": signed}), |_| signed.clone())?;
         note(&format!(

@@ -40,7 +40,8 @@ impl Verify {
 
 /// Describes a snapshot as JSON.
 pub(super) fn to_json_value(snapshot: &Snapshot) -> Value {
-    let (record, committee) = (&snapshot.head().record, snapshot.committee());
+    let record = &snapshot.head().record;
+    let committee = snapshot.committee();
     let signers: Vec<u16> = record.checkpoint.votes.iter().map(|(id, _)| id.0).collect();
     json!({
         "valid": true, "application": snapshot.application(),

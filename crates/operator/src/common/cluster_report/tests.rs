@@ -64,7 +64,8 @@ async fn a_liar_can_neither_set_the_findings_about_itself_nor_speak_for_another_
 
 #[tokio::test]
 async fn a_change_or_a_fork_needs_more_than_f_reporters_however_often_one_repeats_it() {
-    let (change, fork) = (json!({"id": "7c".repeat(32)}), json!({"epoch": 1}));
+    let change = json!({"id": "7c".repeat(32)});
+    let fork = json!({"epoch": 1});
     let digest = committee().committee.config_digest().to_hex();
     let claim = json!({"committee": digest, "changes": [change, change], "forks": [fork, fork]});
     for (reporters, shown) in [(1, 0), (2, 1)] {

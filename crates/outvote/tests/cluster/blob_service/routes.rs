@@ -27,7 +27,8 @@ async fn an_upload_resumes_after_a_crash_and_is_approved_only_when_complete() {
     assert!(!fixture.directory(1).exists(), "a replica without blobs has no blob directory");
 
     let bytes = content(SIZE, 1);
-    let (id, manifest) = (reserve(&fixture.client, &bytes).await, Manifest::of(&bytes).unwrap());
+    let id = reserve(&fixture.client, &bytes).await;
+    let manifest = Manifest::of(&bytes).unwrap();
     let chunks: Vec<&[u8]> = bytes.chunks(BLOB_CHUNK_BYTES).collect();
     let status = fixture.get(1, id, "status", Access::Upload).await.json();
     assert_eq!(status, json!({"has_manifest": false, "missing": [0, 1, 2], "approvals": []}));
@@ -61,7 +62,8 @@ async fn an_upload_resumes_after_a_crash_and_is_approved_only_when_complete() {
 async fn a_chunk_can_be_uploaded_in_pieces() {
     let fixture = Fixture::start(|_| "min_free = 0").await;
     let bytes = content(BLOB_CHUNK_BYTES + 1000, 9);
-    let (id, (first, last)) = (reserve(&fixture.client, &bytes).await, bytes.split_at(BLOB_CHUNK_BYTES));
+    let id = reserve(&fixture.client, &bytes).await;
+    let (first, last) = bytes.split_at(BLOB_CHUNK_BYTES);
     fixture
         .cluster
         .handle(ReplicaId(0))
@@ -76,7 +78,8 @@ async fn a_chunk_can_be_uploaded_in_pieces() {
     let put =
         async |chunk, offset, piece: &[u8]| fixture.put(0, id, "pieces", &body(chunk, offset, piece)).await;
 
-    let (download, line) = (super::authorization(Access::Download), format!("PUT /api/v1/blobs/{id}/pieces"));
+    let download = super::authorization(Access::Download);
+    let line = format!("PUT /api/v1/blobs/{id}/pieces");
     assert_eq!(
         fixture.http(0, &line, &download, &body(1, 0, &last[..9])).await.error(),
         error(403, "blob-denied")
@@ -105,7 +108,8 @@ async fn unauthorised_and_invalid_requests_are_refused() {
     for part in ["manifest", "0", "status"] {
         assert_eq!(fixture.get(0, id, part, Access::Denied).await.error(), error(403, "blob-denied"));
     }
-    let (download, line) = (super::authorization(Access::Download), format!("PUT /api/v1/blobs/{id}/0"));
+    let download = super::authorization(Access::Download);
+    let line = format!("PUT /api/v1/blobs/{id}/0");
     assert_eq!(fixture.http(0, &line, &download, &bytes).await.error(), error(403, "blob-denied"));
     assert_eq!(fixture.http(0, &line, "", &bytes).await.error(), error(403, "blob-denied"));
     let malformed = "Authorization: Query xyz\r\n";
@@ -194,7 +198,8 @@ fn blob_service(fixture: &Fixture, replica: u16) -> TestBlobService {
 
 /// Without the pause, a stranger could make a replica verify signatures without limit.
 fn a_forged_credential_is_refused_only_after_a_pause(fixture: &Fixture, id: BlobId) {
-    let (service, (member, stranger)) = (blob_service(fixture, 0), member_and_stranger(fixture));
+    let service = blob_service(fixture, 0);
+    let (member, stranger) = member_and_stranger(fixture);
     let immediate_response = |signer: &Ed25519, to: usize| {
         let credential =
             peer_credential(fixture, signer, fixture.cluster.committee().committee.members[to].link_key);

@@ -62,7 +62,8 @@ async fn the_sweep_removes_only_released_and_expired_blobs() {
     let bytes = content(1000, 6);
     // The first page of the application's list is now empty.
     fixture.client.execute(Command::Pad { count: 300 }).await.unwrap();
-    let (kept, reserved) = (fixture.post(&bytes, 4).await, reserve(&fixture.client, &bytes).await);
+    let kept = fixture.post(&bytes, 4).await;
+    let reserved = reserve(&fixture.client, &bytes).await;
     fixture.upload(0, reserved, &bytes).await;
     fixture.certificate(0, reserved, 4).await;
     let deleted = fixture.post(&bytes, 4).await;
@@ -118,8 +119,10 @@ async fn replace(fixture: &mut Fixture, members: &[u16], index: u16) -> u16 {
 #[ignore = "slow"]
 async fn blobs_survive_the_replacement_of_all_replicas_in_turn() {
     let mut fixture = Fixture::start(|_| "min_free = 0").await;
-    let (bytes, rare_bytes) = (content(SIZE, 7), content(1000, 8));
-    let (id, rare) = (fixture.post(&bytes, 4).await, fixture.post(&rare_bytes, 4).await);
+    let bytes = content(SIZE, 7);
+    let rare_bytes = content(1000, 8);
+    let id = fixture.post(&bytes, 4).await;
+    let rare = fixture.post(&rare_bytes, 4).await;
     let mut members = [0, 1, 2, 3];
     for index in 0..4 {
         members[usize::from(index)] = replace(&mut fixture, &members, index).await;

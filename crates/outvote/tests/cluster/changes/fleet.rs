@@ -150,7 +150,8 @@ impl Fleet {
 
     /// Removes these machines and adds new ones. Returns the numbers of the new machines.
     pub(super) async fn change(&mut self, mode: Option<Mode>, leave: &[u16], count: usize) -> Vec<u16> {
-        let (mut machines, mut come) = (Vec::new(), Vec::new());
+        let mut machines = Vec::new();
+        let mut come = Vec::new();
         for _ in 0..count {
             let (machine, newcomer) = self.add_machine().await;
             machines.push(machine);
@@ -187,7 +188,8 @@ impl Fleet {
     pub(super) fn begin_writing(&mut self, writers: usize) {
         self.is_writing.store(true, Ordering::SeqCst);
         for _ in 0..writers {
-            let (goes_on, written) = (Arc::clone(&self.is_writing), Arc::clone(&self.written));
+            let goes_on = Arc::clone(&self.is_writing);
+            let written = Arc::clone(&self.written);
             self.writers.push(tokio::spawn(write(self.cluster.committee().clone(), goes_on, written)));
         }
     }
@@ -257,8 +259,9 @@ async fn write(
     let key = Arc::new(KeyPair::generate().unwrap());
     let builder =
         Client::builder(committee).identity_at(key.clone(), Nonce(1)).connect_timeout(Duration::MAX);
-    let (client, mut acknowledged, mut longest) =
-        (builder.connect().await.unwrap(), Vec::new(), Duration::ZERO);
+    let client = builder.connect().await.unwrap();
+    let mut acknowledged = Vec::new();
+    let mut longest = Duration::ZERO;
     for number in (1..).take_while(|_| goes_on.load(Ordering::SeqCst)) {
         let payload = format!("{:.8} {number}", Digest(key.public_key().0).to_hex()).into_bytes();
         let begun = Instant::now();

@@ -37,7 +37,8 @@ async fn a_single_replica_enters_the_next_epoch_wherever_it_was_killed() {
     let mut fleet = Fleet::of(1, Mode::Federated).await;
     fleet.write(3).await;
     fleet.kill(0).await;
-    let (data, old_state) = (fleet.data(0), tempfile::NamedTempFile::new().unwrap());
+    let data = fleet.data(0);
+    let old_state = tempfile::NamedTempFile::new().unwrap();
     fs::copy(data.join("state.redb"), &old_state).unwrap();
     fleet.restart(0).await;
     fleet.write(3).await;

@@ -37,7 +37,8 @@ async fn a_new_machine_with_a_wrong_address_replaces_nobody_until_it_is_correcte
     closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     home(&fleet, new).note_address(&closed.local_addr().unwrap().to_string(), "", "").unwrap();
     fleet.restart(new).await;
-    let (link, key) = (home(&fleet, 3).consensus_key(), fleet.data(3).with_file_name("vault.key"));
+    let link = home(&fleet, 3).consensus_key();
+    let key = fleet.data(3).with_file_name("vault.key");
     std::fs::rename(&link, &key).unwrap();
     symlink(&key, &link);
 
@@ -119,7 +120,8 @@ async fn a_liar_cannot_block_its_replacement_by_proposing_one_of_the_new_machine
         leave: vec![ReplicaId(3)],
         come: vec![Learner { member, ..newcomer.clone() }],
     };
-    let (real, random_key) = (newcomer.member, KeyPair::generate().unwrap().public_key());
+    let real = newcomer.member;
+    let random_key = KeyPair::generate().unwrap().public_key();
     let id = fleet.handle(0).propose_change(request(real)).unwrap();
     // Changes are listed by ID, so the liar puts a decoy on each side of the real change.
     let liar = Operator::of(&home(&fleet, 3)).unwrap();

@@ -53,8 +53,8 @@ fn approved(
     brought: &Committee,
 ) -> MembershipGossip {
     let signature = sign_body(key, &given.domain(), change.approval_of(ReplicaId(place))).signature;
-    let (approvals, (withdrawals, consents)) =
-        (BoundedVec::truncated(vec![(ReplicaId(place), signature)]), Default::default());
+    let approvals = BoundedVec::truncated(vec![(ReplicaId(place), signature)]);
+    let (withdrawals, consents) = Default::default();
     let changes = BoundedVec::truncated(vec![PendingChange {
         change: change.clone(),
         approvals,
@@ -187,7 +187,9 @@ async fn open_changes_are_limited_and_withdrawn_ones_stay_closed(fleet: &Fleet) 
 fn forged(real: &EpochChangeProof, committee: &Committee, keys: &[(KeyPair, u16)]) -> EpochChangeProof {
     let mut final_block = real.border().unwrap().clone();
     final_block.time = WallTime(final_block.time.0 + 1);
-    let (view, sequence, id) = (final_block.view, final_block.sequence, final_block.id());
+    let view = final_block.view;
+    let sequence = final_block.sequence;
+    let id = final_block.id();
     let mut certificate = Certificate { view, sequence, id, ..real.certificate.clone() };
     let vote = |(key, place): &(KeyPair, u16)| {
         (
@@ -213,17 +215,18 @@ fn gossip_with(proofs: &[&EpochChangeProof]) -> MembershipGossip {
 async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
-    let (first, keys) =
-        (fleet.cluster.committee().committee.clone(), [0, 1, 3].map(|place| (key(&fleet, place), place)));
-    let (stolen, asleep) = (&keys[2].0, tempfile::tempdir().unwrap());
+    let first = fleet.cluster.committee().committee.clone();
+    let keys = [0, 1, 3].map(|place| (key(&fleet, place), place));
+    let stolen = &keys[2].0;
+    let asleep = tempfile::tempdir().unwrap();
     fleet.kill(2).await;
     copy_folder(&fleet.data(2), asleep.path());
     fleet.restart(2).await;
     fleet.cluster.behave(ReplicaId(3), "mute").unwrap();
     fleet.change(None, &[3], 1).await;
     fleet.until("who has left deletes its key", || !fleet.has_key(3)).await;
-    let (present, real) =
-        (fleet.cluster.committee().committee.clone(), fleet.handle(0).lineage().proofs()[0].clone());
+    let present = fleet.cluster.committee().committee.clone();
+    let real = fleet.handle(0).lineage().proofs()[0].clone();
     assert!(real.certified_state_root().is_some(), "H41: the final block names its state");
 
     let ada = Operator::of(&home(&fleet, 0)).unwrap();
@@ -239,10 +242,8 @@ async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history(
         .draft(MembershipChangeRequest { mode: Some(Mode::Federated), ..MembershipChangeRequest::default() })
         .unwrap()
         .change;
-    let (by_thief, of_before) = (
-        approved(&change, (stolen, 3), &present, &present),
-        approved(&change, (&keys[0].0, 0), &first, &present),
-    );
+    let by_thief = approved(&change, (stolen, 3), &present, &present);
+    let of_before = approved(&change, (&keys[0].0, 0), &first, &present);
     let short = gossip_with(&[&forged(&real, &first, &keys[..2])]);
     let heard = tokio::join!(
         send_gossip(&fleet, 0, by_thief),

@@ -8,11 +8,14 @@ use outvote::prelude::*;
 async fn a_post_needs_a_quorum_of_distinct_and_valid_approvals_for_its_own_blob() {
     let cluster = Cluster::start(4, || Files.into_application()).await.unwrap();
     let client = cluster.client().await.unwrap().typed::<Files>();
-    let (id, other) = (reserve(&client, &content(9, 1)).await, reserve(&client, &content(9, 1)).await);
+    let id = reserve(&client, &content(9, 1)).await;
+    let other = reserve(&client, &content(9, 1)).await;
     let approve = |replica, id: BlobId| {
         cluster.handle(ReplicaId(replica)).unwrap().approve(id.approval_statement()).unwrap()
     };
-    let (mut forged, mut relabelled, mut stranger) = (approve(3, id), approve(2, other), approve(2, id));
+    let mut forged = approve(3, id);
+    let mut relabelled = approve(2, other);
+    let mut stranger = approve(2, id);
     forged.body.replica = ReplicaId(2);
     relabelled.body.statement = id.approval_statement();
     stranger.body.replica = ReplicaId(4);

@@ -20,8 +20,10 @@ macro_rules! assert_fails {
 #[tokio::test(flavor = "multi_thread")]
 async fn mistakes_of_the_caller_and_refusals_by_a_quorum_are_permanent() {
     let (cluster, client) = start().await;
-    let (bytes, other) = (content(100, 1), content(100, 2));
-    let (id, manifest) = (post(&client, &bytes).await, Manifest::of(&bytes).unwrap());
+    let bytes = content(100, 1);
+    let other = content(100, 2);
+    let id = post(&client, &bytes).await;
+    let manifest = Manifest::of(&bytes).unwrap();
     let source = || io::Cursor::new(bytes.clone());
 
     assert_fails!(client.download_blob(id, || Access::Denied).size().await, BlobError::Denied, true);
@@ -59,7 +61,8 @@ async fn mistakes_of_the_caller_and_refusals_by_a_quorum_are_permanent() {
 async fn one_full_disk_is_tolerated_and_two_cause_a_temporary_error() {
     let (mut cluster, client) = start().await;
     let bytes = content(100, 3);
-    let (first, second) = (reserve(&client, &bytes).await, reserve(&client, &bytes).await);
+    let first = reserve(&client, &bytes).await;
+    let second = reserve(&client, &bytes).await;
     fill_disk(&mut cluster, ReplicaId(2)).await;
     upload(&client, first, &bytes).options(starting_at(2)).await.expect("one refusal is not final");
     fill_disk(&mut cluster, ReplicaId(3)).await;

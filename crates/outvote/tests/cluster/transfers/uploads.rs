@@ -40,7 +40,8 @@ async fn blobs_arrive_intact_and_can_be_read_from_any_chunk() {
 async fn an_interrupted_upload_resumes_with_the_missing_chunks_even_after_a_crash() {
     let (mut cluster, client) = start().await;
     let bytes = content(SIZE, 3);
-    let (id, manifest) = (reserve(&client, &bytes).await, Manifest::of(&bytes).unwrap());
+    let id = reserve(&client, &bytes).await;
+    let manifest = Manifest::of(&bytes).unwrap();
     // An hour per chunk keeps the client with one replica, however slow this machine is.
     let options = starting_at(1).chunk_timeout(Duration::from_secs(3600));
     let upload_from = |source: Vec<u8>| {

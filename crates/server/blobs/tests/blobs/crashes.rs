@@ -182,7 +182,8 @@ fn an_interrupted_removal_leaves_a_whole_blob_or_an_incomplete_one() {
 
 #[test]
 fn a_chunk_costs_one_write_and_one_sync_and_is_then_durable() {
-    let (sample, disk) = (Sample::new(1, CHUNK + 9), RefCell::<SimDisk>::default());
+    let sample = Sample::new(1, CHUNK + 9);
+    let disk = RefCell::<SimDisk>::default();
     let mut store = open(&disk);
     store.put_manifest(sample.id, &sample.manifest).unwrap();
     let before = disk.borrow().operations();

@@ -37,7 +37,8 @@ fn edit(path: &Path, change: impl FnOnce(&mut Vec<u8>)) {
 
 #[test]
 fn an_upload_in_any_order_resumes_after_a_restart() {
-    let (directory, sample) = (tempfile::tempdir().unwrap(), Sample::new(1, 2 * CHUNK + 9));
+    let directory = tempfile::tempdir().unwrap();
+    let sample = Sample::new(1, 2 * CHUNK + 9);
     let mut store = open(directory.path());
     assert_eq!(store.missing_chunks(sample.id).unwrap(), None);
     assert!(!store.put_manifest(sample.id, &sample.manifest).unwrap());
@@ -57,7 +58,8 @@ fn an_upload_in_any_order_resumes_after_a_restart() {
 
 #[test]
 fn an_empty_blob_is_complete_with_its_manifest() {
-    let (directory, sample) = (tempfile::tempdir().unwrap(), Sample::new(1, 0));
+    let directory = tempfile::tempdir().unwrap();
+    let sample = Sample::new(1, 0);
     let mut store = open(directory.path());
     assert!(!store.is_complete(sample.id).unwrap());
     assert!(store.put_manifest(sample.id, &sample.manifest).unwrap());
@@ -66,7 +68,8 @@ fn an_empty_blob_is_complete_with_its_manifest() {
 
 #[test]
 fn wrong_manifests_and_chunks_are_not_stored() {
-    let (directory, sample) = (tempfile::tempdir().unwrap(), Sample::new(1, 9));
+    let directory = tempfile::tempdir().unwrap();
+    let sample = Sample::new(1, 9);
     let mut store = open(directory.path());
     assert!(matches!(store.put_chunk(sample.id, 0, sample.chunk(0)), Err(StoreError::NoManifest)));
     let foreign = store.put_manifest(sample.id, &Sample::new(1, 8).manifest);
@@ -83,8 +86,10 @@ fn wrong_manifests_and_chunks_are_not_stored() {
 
 #[test]
 fn a_corrupted_chunk_is_never_returned_and_becomes_missing() {
-    let (directory, sample) = (tempfile::tempdir().unwrap(), Sample::new(1, 2 * CHUNK + 9));
-    let (mut store, blob) = (open(directory.path()), file(directory.path(), &sample, "blob"));
+    let directory = tempfile::tempdir().unwrap();
+    let sample = Sample::new(1, 2 * CHUNK + 9);
+    let mut store = open(directory.path());
+    let blob = file(directory.path(), &sample, "blob");
     upload(&mut store, &sample);
 
     edit(&blob, |bytes| bytes[CHUNK] ^= 1);
@@ -103,9 +108,11 @@ fn a_corrupted_chunk_is_never_returned_and_becomes_missing() {
 
 #[test]
 fn only_the_lost_parts_of_a_blob_are_needed_again() {
-    let (parent, sample) = (tempfile::tempdir().unwrap(), Sample::new(1, CHUNK + 9));
+    let parent = tempfile::tempdir().unwrap();
+    let sample = Sample::new(1, CHUNK + 9);
     let directory = parent.path().join("blobs");
-    let (blob, manifest) = (file(&directory, &sample, "blob"), file(&directory, &sample, "manifest"));
+    let blob = file(&directory, &sample, "blob");
+    let manifest = file(&directory, &sample, "manifest");
     let mut store = open(&directory);
     upload(&mut store, &sample);
     let losses: [(&dyn Fn(), &[u32]); 5] = [
@@ -124,7 +131,8 @@ fn only_the_lost_parts_of_a_blob_are_needed_again() {
 
 #[test]
 fn a_partial_file_that_is_deleted_during_an_upload_starts_again() {
-    let (directory, sample) = (tempfile::tempdir().unwrap(), Sample::new(1, CHUNK + 9));
+    let directory = tempfile::tempdir().unwrap();
+    let sample = Sample::new(1, CHUNK + 9);
     let mut store = open(directory.path());
     store.put_manifest(sample.id, &sample.manifest).unwrap();
     store.put_chunk(sample.id, 0, sample.chunk(0)).unwrap();
@@ -136,15 +144,14 @@ fn a_partial_file_that_is_deleted_during_an_upload_starts_again() {
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 fn a_partial_file_that_cannot_be_opened_for_a_while_keeps_its_chunks() {
-    let (directory, sample) = (tempfile::tempdir().unwrap(), Sample::new(1, CHUNK + 9));
+    let directory = tempfile::tempdir().unwrap();
+    let sample = Sample::new(1, CHUNK + 9);
     let mut store = open(directory.path());
     store.put_manifest(sample.id, &sample.manifest).unwrap();
     store.put_chunk(sample.id, 0, sample.chunk(0)).unwrap();
     // A link to a directory can be removed, but not even root can open it for writing.
-    let (partial, [target, saved]) = (
-        file(directory.path(), &sample, "part"),
-        ["target", "saved"].map(|name| directory.path().join(name)),
-    );
+    let partial = file(directory.path(), &sample, "part");
+    let [target, saved] = ["target", "saved"].map(|name| directory.path().join(name));
     fs::rename(&partial, &saved).unwrap();
     fs::create_dir(&target).unwrap();
     symlink(&target, &partial);

@@ -89,7 +89,8 @@ async fn validate(order: &mut Order, host: &HttpsHost, resolver: &Resolver) -> R
 
 /// Builds the self-signed certificate that contains the digest of the key authorization.
 fn challenge_certificate(host: &HttpsHost, digest: &[u8]) -> Result<CertifiedKey, Error> {
-    let (mut parameters, key) = (parameters(host)?, KeyPair::generate().map_err(other)?);
+    let mut parameters = parameters(host)?;
+    let key = KeyPair::generate().map_err(other)?;
     parameters.custom_extensions.push(CustomExtension::new_acme_identifier(digest));
     // An X.509 issuer must not be empty.
     parameters.distinguished_name = CertificateParams::default().distinguished_name;

@@ -121,7 +121,8 @@ impl Renewer {
         self.resolver.set(&certificate);
         let until = clock::format(certificate.fields.not_after);
         tracing::info!("received a certificate for {}, which is valid until {until}", self.host.name());
-        (self.certificate, self.retry_pause) = (Some(certificate), RETRY_MIN);
+        self.certificate = Some(certificate);
+        self.retry_pause = RETRY_MIN;
         Ok(())
     }
 

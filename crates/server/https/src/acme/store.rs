@@ -31,8 +31,8 @@ pub(crate) struct Store {
 impl Store {
     pub(crate) fn new(home: &Path, authority: &Authority, host: &HttpsHost) -> Self {
         let url = authority.directory.trim_start_matches("https://");
-        let (directory, name) =
-            (home.join(ReplicaFile::HttpsFolder).join(file_name(url)), file_name(host.name()));
+        let directory = home.join(ReplicaFile::HttpsFolder).join(file_name(url));
+        let name = file_name(host.name());
         Self {
             host: host.clone(),
             account: directory.join("account.json"),

@@ -11,7 +11,8 @@ use std::net::{IpAddr, SocketAddr};
 /// accepts connections from other machines.
 #[must_use]
 pub fn public_url(network: &Network, address: &str) -> Option<String> {
-    let (listen, own_host) = (network.http, address.rsplit_once(':').map_or(address, |(host, _)| host));
+    let listen = network.http;
+    let own_host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     let is_exposed = !listen.ip().is_loopback();
     let mut entries = network.http_hosts.iter().map(|entry| entry.trim().trim_end_matches('/'));
     let is_usable = |entry: &&str| {

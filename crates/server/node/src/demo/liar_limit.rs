@@ -97,11 +97,9 @@ pub fn liar_refusal(
     if honest >= needed {
         return None;
     }
-    let (lying, offline, voteless) = (
-        ids_in(ReplicaCondition::Lies),
-        ids_in(ReplicaCondition::Offline),
-        ids_in(ReplicaCondition::Voteless),
-    );
+    let lying = ids_in(ReplicaCondition::Lies);
+    let offline = ids_in(ReplicaCondition::Offline);
+    let voteless = ids_in(ReplicaCondition::Voteless);
     let named =
         [(&lying, "already lying"), (&offline, "not answering"), (&voteless, "permanently unable to vote")];
     let named = named.iter().filter(|(ids, _)| !ids.is_empty());

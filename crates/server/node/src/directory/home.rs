@@ -80,7 +80,8 @@ impl NodeDir {
     /// # Errors
     /// Fails if the values have changed and cannot be written.
     pub fn note_address(&self, address: &str, http: &str, name: &str) -> Result<(), NodeError> {
-        let (path, text) = (self.address_file(), format!("{address}\n{http}\n{name}\n"));
+        let path = self.address_file();
+        let text = format!("{address}\n{http}\n{name}\n");
         if text_file::read_small(&path).is_ok_and(|saved| saved == text) {
             Ok(())
         } else {
@@ -113,7 +114,8 @@ impl NodeDir {
     pub(crate) fn own_place(&self) -> Option<SavedAddress> {
         let text = text_file::read_small(&self.address_file()).ok()?;
         let mut lines = text.lines().map(String::from);
-        let (address, http) = (lines.next()?, lines.next().unwrap_or_default());
+        let address = lines.next()?;
+        let http = lines.next().unwrap_or_default();
         let age = fs::metadata(self.address_file()).ok()?.modified().ok()?.elapsed().unwrap_or_default();
         let written = WallTime(Clock::wall().0.saturating_sub(u64::try_from(age.as_micros()).ok()?));
         Some(SavedAddress {

@@ -66,10 +66,10 @@ struct VerifiedCommitteeFile {
 
 impl VerifiedCommitteeFile {
     fn read(path: &Path) -> Result<Self, NodeError> {
-        let (text, wrong) =
-            (committee_text(path)?, |error| NodeError::Committee { path: path.into(), error });
-        let (file, lineage) =
-            (CommitteeFile::parse(&text).map_err(wrong)?, lineage_in(&text).map_err(wrong)?);
+        let text = committee_text(path)?;
+        let wrong = |error| NodeError::Committee { path: path.into(), error };
+        let file = CommitteeFile::parse(&text).map_err(wrong)?;
+        let lineage = lineage_in(&text).map_err(wrong)?;
         Ok(Self { text, file, lineage })
     }
 }
@@ -78,10 +78,8 @@ impl LoadedMembership {
     pub(crate) fn load(home: &NodeDir) -> Result<Self, NodeError> {
         // Called only for its errors, which detect a committee file in the wrong directory.
         home.load_committee()?;
-        let (given, path) = (
-            VerifiedCommitteeFile::read(&home.committee())?,
-            home.root().join(ReplicaFile::CurrentCommittee),
-        );
+        let given = VerifiedCommitteeFile::read(&home.committee())?;
+        let path = home.root().join(ReplicaFile::CurrentCommittee);
         let kept = path.exists().then(|| VerifiedCommitteeFile::read(&path)).and_then(|read| {
             read.map_err(|error| {
                 tracing::error!(%error, "cannot read the saved epoch change proofs, which record past \
@@ -126,9 +124,10 @@ pub(crate) fn identity_in(
     handovers: Handovers,
     home: &NodeDir,
 ) -> Identity {
-    let (lineage, committee) =
-        (Arc::clone(&known.lineage), known.addresses.file_of(known.lineage.present()).0);
-    let (home, lies) = (home.root().into(), Default::default());
+    let lineage = Arc::clone(&known.lineage);
+    let committee = known.addresses.file_of(known.lineage.present()).0;
+    let home = home.root().into();
+    let lies = Default::default();
     let identity = Identity { me: NOT_A_MEMBER, committee, lineage, handovers, home, lies };
     Identity { me: identity.place_of(key).unwrap_or(NOT_A_MEMBER), ..identity }
 }

@@ -96,7 +96,8 @@ impl NewDirectory {
         if !names.iter().all(is_free) {
             return Err(NodeError::HomeExists { path: root.into() });
         }
-        let (is_kept, was_empty) = (false, !is_left_over);
+        let is_kept = false;
+        let was_empty = !is_left_over;
         let mut directory =
             Self { root: root.into(), is_part, created, is_kept, was_empty, lock: Some(lock) };
         if is_left_over {

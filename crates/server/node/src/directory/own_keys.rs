@@ -31,10 +31,12 @@ fn keys_of(home: &NodeDir, roster: &LoadedMembership) -> Result<NodeKeys, NodeEr
 /// Checks that the node's consensus key and link key belong to the same member, or both to no
 /// member.
 pub(crate) fn check_link_key(home: &NodeDir, identity: &Identity, keys: &NodeKeys) -> Result<(), NodeError> {
-    let (link, committee) = (keys.link.public_key(), &identity.committee.committee);
+    let link = keys.link.public_key();
+    let committee = &identity.committee.committee;
     match committee.member(identity.me) {
         Some(member) if member.link_key != link => {
-            let (expected, found) = (member.link_key.to_hex(), link.to_hex());
+            let expected = member.link_key.to_hex();
+            let found = link.to_hex();
             Err(NodeError::WrongLinkKey {
                 member: identity.me,
                 expected,

@@ -31,17 +31,21 @@ impl AuditThread {
         lower_priority();
         self.record.load(&self.identity.home, last_logged);
         let checker = Checker::new(self.identity.committee.committee.clone(), Arc::clone(&self.scheme));
-        let (mut due, mut saved_at, mut can_save) = (Instant::now(), Instant::now(), true);
+        let mut due = Instant::now();
+        let mut saved_at = Instant::now();
+        let mut can_save = true;
         loop {
             let pause = due.saturating_duration_since(Instant::now()).min(POLL_INTERVAL);
             let is_stopping = stop.recv_timeout(pause) != Err(RecvTimeoutError::Timeout);
             if is_stopping || saved_at.elapsed() >= POLL_INTERVAL {
-                (can_save, saved_at) = (self.save(can_save), Instant::now());
+                can_save = self.save(can_save);
+                saved_at = Instant::now();
             }
             if is_stopping {
                 return Ok(());
             }
-            let (started, is_busy) = (Instant::now(), self.activity.is_at_work());
+            let started = Instant::now();
+            let is_busy = self.activity.is_at_work();
             if started < due && is_busy {
                 continue;
             }

@@ -75,7 +75,8 @@ impl RedbBackend {
         watch: Arc<DiskWatch>,
         turn: Duration,
     ) -> std::io::Result<Self> {
-        let (reader, current) = (store.reader(), RefCell::new(None));
+        let reader = store.reader();
+        let current = RefCell::new(None);
         let archive = DatabaseArchive::new(store.reader(), None);
         let reclaimer = Reclaimer::new(&store);
         let store = Committer::start(store)?;

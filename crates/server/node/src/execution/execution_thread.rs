@@ -158,7 +158,8 @@ type OnExecuted = Box<dyn FnMut(&Arc<ArchivedBlock>) + Send>;
 impl ExecutionThread {
     fn begin(&mut self, run: EpochContext) -> Result<(), NodeError> {
         let EpochContext { sinks, fetches, me, quorum, committees } = run;
-        (self.sinks, self.fetches) = (sinks, fetches);
+        self.sinks = sinks;
+        self.fetches = fetches;
         let entered = self.ledger.enter(me, quorum, committees)?;
         self.route_outputs(entered);
         Ok(())
@@ -289,7 +290,8 @@ impl ExecutionThread {
 
     /// Hands a query to the query threads with a view of the executed state, or answers it here.
     fn answer(&mut self, query: ReadyQuery<LookupCallback>) -> Result<(), NodeError> {
-        let (started, sequence) = (self.clock.now(), self.ledger.executor().executed());
+        let started = self.clock.now();
+        let sequence = self.ledger.executor().executed();
         if self.ledger.executor().interrupted_transfer().is_some() || self.ledger.executor().lacks_logic() {
             // There is no state to read during a state transfer, so drop the query. E23: nor may
             // another logic read it.

@@ -115,7 +115,8 @@ mod tests {
     // B3
     #[test]
     fn connections_get_equal_time_whatever_their_queries_cost() {
-        let (mut queue, mut used_us) = (FairQueue::new(1), [0u64; 2]);
+        let mut queue = FairQueue::new(1);
+        let mut used_us = [0u64; 2];
         for _ in 0..2000 {
             queue.add(source(0, 0), (0, 10_000));
             queue.add(source(1, 0), (1, 100));

@@ -63,7 +63,9 @@ impl LedgerSettings<'_> {
     ) -> Result<(Ledger<LookupCallback>, L), NodeError> {
         let (executor, archive, log) =
             self.open_parts(store, application, Some(directory), watch, read_log)?;
-        let (me, quorum, retain_blocks) = (self.me, self.quorum, self.retain_blocks);
+        let me = self.me;
+        let quorum = self.quorum;
+        let retain_blocks = self.retain_blocks;
         let config = LedgerConfig { me, quorum, retain_blocks, flush_blocks: FLUSH_BLOCKS };
         Ok((Ledger::open(executor, archive, config)?, log))
     }

@@ -187,7 +187,8 @@ impl Shared {
             if let Some(latest) = state.views.back().cloned()
                 && let Some((source, Waiting { query, view, .. })) = state.queue.take()
             {
-                let (view, since) = (view.upgrade().unwrap_or(latest), self.clock.now());
+                let view = view.upgrade().unwrap_or(latest);
+                let since = self.clock.now();
                 state.running.push(Running { source, view: Arc::clone(&view), since });
                 state.release_views();
                 return Some((query, Running { source, view, since }));

@@ -41,7 +41,8 @@ impl Reclaimer {
             Ok(false) => {
                 if self.logged_at.is_none_or(|at| at.elapsed() >= PROGRESS_INTERVAL) {
                     self.logged_at = Some(Instant::now());
-                    let (mib, copied_mib) = (store.disk_bytes() >> 20, store.rewritten_bytes() >> 20);
+                    let mib = store.disk_bytes() >> 20;
+                    let copied_mib = store.rewritten_bytes() >> 20;
                     tracing::info!(mib, copied_mib, "copying the state database to a new file");
                 }
                 RewriteProgress::Copying

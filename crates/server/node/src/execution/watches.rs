@@ -181,8 +181,10 @@ impl Watches {
         table.list(id);
         let watch = table.get(id)?;
         watch.is_running = true;
-        let (query, reading) = (watch.request.query.clone(), watch.request.reading.clone());
-        (table.served, table.running) = (connection, table.running + 1);
+        let query = watch.request.query.clone();
+        let reading = watch.request.reading.clone();
+        table.served = connection;
+        table.running = table.running + 1;
         let mut run = Run { watches: Arc::clone(self), id, ticket, found: None };
         let to: LookupCallback = Box::new(move |sequence, found| run.finish(sequence, found));
         Some(Input::Query { requester: Some(connection), query, reading, min_sequence: executed, to })
@@ -206,7 +208,8 @@ impl Table {
     fn unlist(&mut self, id: WatchId) {
         let watches = self.by_connection.get_mut(&id.0);
         let Some(watch) = watches.and_then(|watches| watches.get_mut(&id.1)) else { return };
-        let (ticket, min_sequence) = (watch.ticket, watch.request.min_sequence);
+        let ticket = watch.ticket;
+        let min_sequence = watch.request.min_sequence;
         if std::mem::take(&mut watch.is_listed) {
             watch.prefixes.iter().for_each(|prefix| self.index.remove(prefix, id));
         }
@@ -220,7 +223,8 @@ impl Table {
         self.tickets += 1;
         let ticket = self.tickets;
         if let Some(watch) = self.get(id) {
-            (watch.ticket, watch.is_running) = (ticket, false);
+            watch.ticket = ticket;
+            watch.is_running = false;
             self.queued.insert((id.0, ticket), id.1);
         }
     }
@@ -288,7 +292,8 @@ impl Drop for Run {
             watch.is_listed && reads.prefixes.is_subset(&watch.prefixes) && !reads.changes_with_any_block;
         table.unlist(self.id);
         if let Some(watch) = table.get(self.id) {
-            (watch.prefixes, watch.is_running) = (reads.prefixes, false);
+            watch.prefixes = reads.prefixes;
+            watch.is_running = false;
         }
         if sequence < table.checked && !is_untouched {
             return table.queue(self.id);
@@ -307,11 +312,15 @@ mod tests {
 
     #[test]
     fn strangers_who_hold_every_watch_must_give_half_of_them_to_an_account() {
-        let (watches, (hinted, hints)) = (Watches::default(), std::sync::mpsc::channel());
+        let watches = Watches::default();
+        let (hinted, hints) = std::sync::mpsc::channel();
         let fill = |connections: std::ops::Range<u64>, account| {
             let add = |id: &WatchId| {
-                let (hinted, reading, min_sequence) = (hinted.clone(), Reading::Watched(None), Sequence(0));
-                let (query, hint) = (Vec::new(), Box::new(move || hinted.send(()).unwrap()));
+                let hinted = hinted.clone();
+                let reading = Reading::Watched(None);
+                let min_sequence = Sequence(0);
+                let query = Vec::new();
+                let hint = Box::new(move || hinted.send(()).unwrap());
                 watches.add(
                     *id,
                     WatchRequest { query, reading, account, known: Digest::ZERO, min_sequence, hint },
@@ -330,8 +339,11 @@ mod tests {
     // R17
     #[test]
     fn blocks_that_write_other_keys_repeat_a_watched_query_only_once() {
-        let (watches, answer) = (Arc::new(Watches::default()), Answer::done(Vec::new()));
-        let (reading, known, hint) = (Reading::Watched(None), answer.digest(), Box::new(|| ()));
+        let watches = Arc::new(Watches::default());
+        let answer = Answer::done(Vec::new());
+        let reading = Reading::Watched(None);
+        let known = answer.digest();
+        let hint = Box::new(|| ());
         watches.add(
             (0, 0),
             WatchRequest {

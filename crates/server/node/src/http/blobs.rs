@@ -89,7 +89,8 @@ async fn put_piece(
     headers: HeaderMap,
     body: Bytes,
 ) -> Outcome {
-    let (id, query) = (blob_id(&id)?, access_query(&headers)?);
+    let id = blob_id(&id)?;
+    let query = access_query(&headers)?;
     let piece = parse_piece(&body).ok_or_else(|| refused(BlobRefusal::Invalid))?;
     let service = node.blobs().ok_or_else(|| refused(BlobRefusal::Unknown))?;
     match service.put_piece(id, query.into_inner(), piece).await {
@@ -150,7 +151,8 @@ fn access_query(headers: &HeaderMap) -> Result<Blob<MAX_QUERY_BYTES>, ApiError> 
 }
 
 async fn answer(node: &NodeHandle, id: &str, headers: &HeaderMap, action: BlobAction) -> Outcome {
-    let (id, query) = (blob_id(id)?, access_query(headers)?);
+    let id = blob_id(id)?;
+    let query = access_query(headers)?;
     let request = BlobRequest { id, credential: BlobCredential::Query(query), action };
     let service = node.blobs().ok_or_else(|| refused(BlobRefusal::Unknown))?;
     match service.answer(request).await {

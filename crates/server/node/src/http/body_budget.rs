@@ -68,7 +68,8 @@ async fn collect(
     room: &BodyBudget,
     is_upload: bool,
 ) -> Result<(Vec<u8>, Option<Reservation>), Response> {
-    let (mut bytes, mut held) = (Vec::new(), room.0.take(0));
+    let mut bytes = Vec::new();
+    let mut held = room.0.take(0);
     let mut deadline = Instant::now() + BODY_TIMEOUT;
     let time_per_byte = Duration::from_secs(is_upload.into()) / UPLOAD_BYTES_PER_SECOND_MIN;
     let bytes_max = if is_upload { BLOB_CHUNK_BYTES } else { BODY_BYTES_MAX };

@@ -49,7 +49,8 @@ impl Caller {
     /// Creates a caller from the address `from` that holds no connection slot.
     pub(crate) fn of(from: IpAddr) -> Self {
         let unread = Arc::new(Semaphore::new(UNREAD_BYTES_MAX as usize));
-        let (activity, evict_signal) = (Arc::default(), Arc::default());
+        let activity = Arc::default();
+        let evict_signal = Arc::default();
         Self { from, activity, is_health_only: false, unread, evict_signal, place: Weak::new() }
     }
 }
@@ -91,7 +92,8 @@ pub(crate) struct ConnectionPermits {
 
 impl Default for ConnectionPermits {
     fn default() -> Self {
-        let (open, for_health) = (PermitPool::new(CONNECTIONS_MAX), PermitPool::new(HEALTH_SLOTS_MAX));
+        let open = PermitPool::new(CONNECTIONS_MAX);
+        let for_health = PermitPool::new(HEALTH_SLOTS_MAX);
         Self { open, for_health, shares: HashMap::new() }
     }
 }
@@ -278,7 +280,8 @@ mod tests {
     // Faults: F-X01
     #[tokio::test]
     async fn a_silent_connection_is_evicted_for_the_next_one_from_its_address() {
-        let (mut places, mut silent) = (ConnectionPermits::default(), Vec::new());
+        let mut places = ConnectionPermits::default();
+        let mut silent = Vec::new();
         for number in 0..=CONNECTIONS_MAX {
             let (place, caller) = take(&mut places, "127.0.0.1").await;
             assert!(!caller.is_health_only, "{number} others have said nothing");
@@ -291,7 +294,9 @@ mod tests {
     #[tokio::test]
     async fn the_longest_idle_connection_is_evicted_but_not_one_that_awaits_a_response() {
         for (from, max) in [("127.0.0.1", CONNECTIONS_MAX), ("192.0.2.1", FROM_ONE_ADDRESS_MAX)] {
-            let (mut places, mut here, mut idle) = (ConnectionPermits::default(), Vec::new(), Vec::new());
+            let mut places = ConnectionPermits::default();
+            let mut here = Vec::new();
+            let mut idle = Vec::new();
             for number in 0..max {
                 let (place, caller) = take(&mut places, from).await;
                 let request = caller.activity.begin();
@@ -315,7 +320,8 @@ mod tests {
     // Faults: F-X13
     #[tokio::test]
     async fn the_oldest_connection_of_the_busiest_address_is_evicted_for_another_address() {
-        let (mut places, mut here) = (ConnectionPermits::default(), Vec::new());
+        let mut places = ConnectionPermits::default();
+        let mut here = Vec::new();
         for number in 0..CONNECTIONS_MAX {
             let (place, caller) = take(&mut places, &format!("192.0.2.{}", number % 4)).await;
             here.push(stay(&mut places, place, &caller, Some(caller.activity.begin())));

@@ -66,7 +66,8 @@ impl Guards {
         // The value is replaced in a single step, so it is valid even if the mutex is poisoned.
         let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let file = self.handle.committee();
-        let (epoch, pages) = (file.committee.epoch(), &file.http);
+        let epoch = file.committee.epoch();
+        let pages = &file.http;
         if let Some(cached) = latest.as_ref().filter(|cached| cached.epoch == epoch && cached.pages == *pages)
         {
             return Arc::clone(&cached.guard);

@@ -27,7 +27,8 @@ impl Health {
     /// Spawns the task that checks whether pending requests lead to commits.
     pub(crate) fn watch(handle: &NodeHandle) -> Self {
         let is_stuck = Arc::new(AtomicBool::new(false));
-        let (task_handle, flag) = (handle.clone(), Arc::downgrade(&is_stuck));
+        let task_handle = handle.clone();
+        let flag = Arc::downgrade(&is_stuck);
         tokio::spawn(async move {
             let mut before = own(&task_handle.report());
             loop {

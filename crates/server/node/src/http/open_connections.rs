@@ -143,7 +143,8 @@ mod tests {
     #[tokio::test]
     async fn three_addresses_that_keep_connecting_abort_no_handshake_of_other_clients() {
         for activity in [Activity::Handshake, Activity::BetweenRequests, Activity::Busy] {
-            let (mut slots, mut handshakes) = (ConnectionPermits::default(), Vec::new());
+            let mut slots = ConnectionPermits::default();
+            let mut handshakes = Vec::new();
             for client in 10..13 {
                 for flooder in (0..3).cycle().take(CONNECTIONS_MAX) {
                     connect(&mut slots, flooder, activity).await;
@@ -157,7 +158,8 @@ mod tests {
 
     #[tokio::test]
     async fn an_unused_connection_is_evicted_before_a_busy_one() {
-        let (mut slots, mut busy) = (ConnectionPermits::default(), Vec::new());
+        let mut slots = ConnectionPermits::default();
+        let mut busy = Vec::new();
         let unused = connect(&mut slots, 10, Activity::BetweenRequests).await.unwrap();
         for client in (0..3).cycle().take(CONNECTIONS_MAX - 1) {
             busy.push(connect(&mut slots, client, Activity::Busy).await.unwrap());

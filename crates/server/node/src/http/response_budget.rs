@@ -65,7 +65,8 @@ impl ResponseBudget {
     /// that is not possible.
     async fn take(&self, caller: &Caller, bytes: u32) -> Option<ChargedResponse> {
         let own = Arc::clone(&caller.unread).try_acquire_many_owned(bytes).ok()?;
-        let (evict_signal, request) = (Arc::clone(&caller.evict_signal), caller.activity.begin());
+        let evict_signal = Arc::clone(&caller.evict_signal);
+        let request = caller.activity.begin();
         let answer =
             Arc::new(UnreadResponse { from: caller.from, bytes, evict_signal, _request: request, _own: own });
         if !self.try_register(&answer) {
@@ -84,8 +85,10 @@ impl ResponseBudget {
     /// else for hours. Loopback addresses are never evicted, because all users behind a local proxy
     /// share them.
     fn try_register(&self, newcomer: &Arc<UnreadResponse>) -> bool {
-        let (max, bytes) = (UNREAD_BYTES_MAX as usize, newcomer.bytes as usize);
-        let (mut unread, mut by_address) = (self.unread(), BTreeMap::<IpAddr, usize>::new());
+        let max = UNREAD_BYTES_MAX as usize;
+        let bytes = newcomer.bytes as usize;
+        let mut unread = self.unread();
+        let mut by_address = BTreeMap::<IpAddr, usize>::new();
         unread.retain(|answer| answer.strong_count() > 0);
         for answer in unread.iter().filter_map(Weak::upgrade) {
             *by_address.entry(answer.from).or_default() += answer.bytes as usize;

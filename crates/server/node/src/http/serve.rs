@@ -54,7 +54,8 @@ pub(crate) async fn serve(listener: TcpListener, router: Router, mut tls: Option
     if tls.is_none() {
         warn_of_plain_http(&listener);
     }
-    let (mut places, failures) = (ConnectionPermits::default(), FailureLog::default());
+    let mut places = ConnectionPermits::default();
+    let failures = FailureLog::default();
     let mut connections = JoinSet::new();
     loop {
         match listener.accept().await {
@@ -66,7 +67,8 @@ pub(crate) async fn serve(listener: TcpListener, router: Router, mut tls: Option
                 }
                 let acceptor = tls.as_ref().map(|tls| tls.acceptor.clone());
                 let (place, caller) = places.take(from.ip()).await;
-                let (router, known) = (router.clone(), caller.clone());
+                let router = router.clone();
+                let known = caller.clone();
                 let task = connections.spawn(async move {
                     connection(stream, acceptor, router, known).await;
                     drop(place);
@@ -130,7 +132,8 @@ pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'sta
     caller: Caller,
 ) {
     let routes = TowerToHyperService::new(router);
-    let (is_kept_open, evict_signal) = (!caller.is_health_only, Arc::clone(&caller.evict_signal));
+    let is_kept_open = !caller.is_health_only;
+    let evict_signal = Arc::clone(&caller.evict_signal);
     let activity = Arc::clone(&caller.activity);
     let service = service_fn(move |mut request: Request<Incoming>| {
         let under_way = caller.activity.begin();

@@ -89,7 +89,8 @@ mod tests {
 
     #[test]
     fn each_network_has_its_own_handshake_rate() {
-        let (mut rates, start) = (HandshakeRates::default(), Instant::now());
+        let mut rates = HandshakeRates::default();
+        let start = Instant::now();
         let mut allowed = |from: &str, now| {
             let from: IpAddr = from.parse().unwrap();
             (0..1000).filter(|_| rates.try_take(from, now)).count()

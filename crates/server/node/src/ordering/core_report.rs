@@ -57,7 +57,8 @@ impl CoreReport {
 
     /// Updates the report with the replica's own status and its peers' reachability.
     pub(super) fn renew(&self, replica: &Replica, behaviour: &str, reachability: &Reachability) {
-        let (status, me) = (replica.status(), self.identity.me);
+        let status = replica.status();
+        let me = self.identity.me;
         self.policy.set_hint(status.view, status.timeout_us);
         self.status.set_quiet(replica.is_quiet());
         self.status.change(|report| {

@@ -124,10 +124,12 @@ impl CoreThread {
     ) -> (Self, Vec<Action>) {
         let CoreParts { sinks, report, recorder, disk, clock, block_clock } = parts;
         report.show_proofs(&recovered.records);
-        let (committee, me) = (report.identity.committee.committee.clone(), report.identity.me);
+        let committee = report.identity.committee.committee.clone();
+        let me = report.identity.me;
         let reachability = Reachability::new(me, committee.members.len());
         let config = Config { committee, base: report.identity.lineage.base(), me, tunables };
-        let (replay_until, now) = (last_replayed(&recovered), clock.now());
+        let replay_until = last_replayed(&recovered);
+        let now = clock.now();
         let (replica, first) =
             Replica::recover(config, recovered, Arc::clone(scheme), now, block_clock.wall(now));
         // Set the reply policy now, because the lookup thread may start before the core and is not
@@ -310,7 +312,8 @@ impl CoreThread {
         }
         let InProgress { pooled, pooled_bytes, unexecuted, operations, pooled_max } =
             self.replica.requests_in_progress();
-        let (relay_after_us, commit_us) = (self.replica.request_hold_us(), self.replica.commit_time_us());
+        let relay_after_us = self.replica.request_hold_us();
+        let commit_us = self.replica.commit_time_us();
         let load =
             Load { pooled, pooled_bytes, unexecuted, operations, pooled_max, relay_after_us, commit_us };
         self.sinks.admission.note_load(load);
@@ -359,7 +362,8 @@ impl CoreThread {
         {
             now = self.step(Event::Frame { from, bytes });
         }
-        let (bad, is_full) = (self.replica.bad_signatures(from), !self.replica.accepts_more(from));
+        let bad = self.replica.bad_signatures(from);
+        let is_full = !self.replica.accepts_more(from);
         PeerFeedback { bad, is_full }
     }
 

@@ -142,7 +142,9 @@ mod tests {
     // Faults: F-R25
     #[test]
     fn a_flooding_member_does_not_delay_other_members_frames() {
-        let (mut lines, now, budget) = (FrameQueue::new(), Instant(0), Rc::new(()));
+        let mut lines = FrameQueue::new();
+        let now = Instant(0);
+        let budget = Rc::new(());
         for _ in 0..100 {
             lines.push(LIAR, vec![vec![7]; 300], Rc::clone(&budget));
         }
@@ -162,7 +164,8 @@ mod tests {
     // Faults: F-R08, F-R25
     #[test]
     fn only_a_member_that_sends_bad_signatures_is_paused() {
-        let (mut lines, now) = (FrameQueue::new(), Instant(0));
+        let mut lines = FrameQueue::new();
+        let now = Instant(0);
         for from in [LIAR, HONEST, LIAR, HONEST, LIAR, HONEST] {
             lines.push(from, vec![vec![7]], ());
         }
@@ -196,7 +199,8 @@ mod tests {
     // Faults: F-R08, F-R25
     #[test]
     fn a_bad_signature_found_inline_ends_the_turn_with_a_pause() {
-        let (mut lines, now) = (FrameQueue::new(), Instant(0));
+        let mut lines = FrameQueue::new();
+        let now = Instant(0);
         lines.push(LIAR, vec![vec![7]], ());
         lines.push(LIAR, vec![vec![7]], ());
         lines.serve(now, |_, frames| PeerFeedback { bad: frames.count() as u64, is_full: false });
@@ -208,7 +212,8 @@ mod tests {
     // wait outside.
     #[test]
     fn a_member_with_many_pending_checks_waits_briefly_and_loses_nothing() {
-        let (mut lines, now) = (FrameQueue::new(), Instant(0));
+        let mut lines = FrameQueue::new();
+        let now = Instant(0);
         lines.push(HONEST, vec![vec![7]], ());
         lines.serve(now, |_, _| PeerFeedback { bad: 0, is_full: true });
         assert!(!lines.has_turns());

@@ -101,7 +101,9 @@ impl LogThread {
     /// fsync. Returns true if the thread was asked to stop.
     fn write(&mut self, group: Vec<LogJob>) -> Result<bool, NodeError> {
         let mut must_sync = group.is_empty();
-        let (mut is_stopping, mut released, mut erased) = (false, None, None);
+        let mut is_stopping = false;
+        let mut released = None;
+        let mut erased = None;
         for job in group {
             match job {
                 LogJob::Write(groups) => {

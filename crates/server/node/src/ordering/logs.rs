@@ -138,9 +138,12 @@ impl OpenLog {
         });
         let commits: BTreeMap<Digest, &Certificate> =
             own.chain([&proof.certificate]).map(|certificate| (certificate.id, certificate)).collect();
-        let (logged, mut id, mut path) = (self.log.logged_blocks(), proof.border()?.id(), Vec::new());
+        let logged = self.log.logged_blocks();
+        let mut id = proof.border()?.id();
+        let mut path = Vec::new();
         while id != executed {
-            let (block, certificate) = (logged.block(&id)?, commits.get(&id).copied().cloned());
+            let block = logged.block(&id)?;
+            let certificate = commits.get(&id).copied().cloned();
             let parent = block.header.body.parent;
             path.push(Arc::new(OrderedBlock { id, block: block.into(), certificate }));
             id = parent;
@@ -153,7 +156,8 @@ impl OpenLog {
 /// Returns the last committed block that a restart can execute from this log alone. A replica's own
 /// status may name a lower one, because it commits only what execution has room for (E10).
 pub(crate) fn last_replayed(log: &Recovered) -> Sequence {
-    let (mut blocks, mut committed) = (BTreeSet::new(), BTreeSet::new());
+    let mut blocks = BTreeSet::new();
+    let mut committed = BTreeSet::new();
     for record in &log.records {
         match record {
             Record::Block(block) => blocks.insert(block.header.body.sequence),

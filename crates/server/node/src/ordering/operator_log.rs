@@ -68,7 +68,9 @@ pub(crate) fn log_note(note: &Note) {
             tracing::info!(sequence = sequence.0, "the state is repaired")
         }
         Note::ProofMissing { rank, id } => {
-            let (view, sequence, block) = (rank.view.0, rank.sequence.0, id.to_hex());
+            let view = rank.view.0;
+            let sequence = rank.sequence.0;
+            let block = id.to_hex();
             tracing::error!(
                 view,
                 sequence,

@@ -79,14 +79,16 @@ impl Reachability {
     /// Records that the connection to `peer` opened or closed.
     pub(crate) fn on_link(&mut self, peer: ReplicaId, up: bool) {
         if let Some(member) = self.members.get_mut(peer.index()) {
-            (member.up, member.silent_us) = (up, 0);
+            member.up = up;
+            member.silent_us = 0;
         }
     }
 
     /// Records that any message arrived from `peer`.
     pub(crate) fn on_message(&mut self, peer: ReplicaId) {
         if let Some(member) = self.members.get_mut(peer.index()) {
-            (member.is_silent, member.silent_us) = (false, 0);
+            member.is_silent = false;
+            member.silent_us = 0;
         }
     }
 
@@ -125,7 +127,8 @@ mod tests {
 
     /// Both have a link, and the clock stands at a minute.
     fn linked() -> (Reachability, Instant) {
-        let (mut members, now) = (Reachability::new(ReplicaId(0), 4), Instant(60 * SECOND_US));
+        let mut members = Reachability::new(ReplicaId(0), 4);
+        let now = Instant(60 * SECOND_US);
         members.poll(now);
         members.on_link(IDLE, true);
         members.on_link(FROZEN, true);

@@ -111,12 +111,14 @@ impl AuditRecord {
 
     /// Writes the file if it is outdated.
     pub(crate) fn save(&self, home: &Path) -> Result<(), NodeError> {
-        let (mut saved, mut due) = (locked(&self.saved), locked(&self.contents).clone());
+        let mut saved = locked(&self.saved);
+        let mut due = locked(&self.contents).clone();
         let step_of = |block: u64| block - block % SAVED_BLOCKS_STEP;
         due.unverified =
             due.unverified.map(|(first, last)| (step_of(first), step_of(last) + (SAVED_BLOCKS_STEP - 1)));
         if saved.as_ref() != Some(&due) {
-            let (path, text) = (home.join(ReplicaFile::Audit), format!("{}\n", serde_json::json!(due)));
+            let path = home.join(ReplicaFile::Audit);
+            let text = format!("{}\n", serde_json::json!(due));
             atomic_file::replace(&path, text.as_bytes(), 0o644)
                 .map_err(|source| NodeError::Write { path, source })?;
             *saved = Some(due);

@@ -98,7 +98,8 @@ mod liar {
 
     impl DemoBehaviour {
         pub(crate) fn new(identity: &Identity, scheme: &Arc<dyn Scheme>) -> Self {
-            let (committee, me) = (&identity.committee.committee, identity.me);
+            let committee = &identity.committee.committee;
+            let me = identity.me;
             let seed = u64::from(me.0) + 1;
             let make = || Adversary::new(Behaviour::Honest, Arc::clone(scheme), committee, me, seed).ok();
             Self { adversary: committee.demo.then(make).flatten(), counts: identity.lies.clone() }

@@ -207,7 +207,8 @@ impl CommandMonitor {
 
     /// Completes once the current call is stalled and on record.
     pub(crate) async fn until_stalled(self: &Arc<Self>) {
-        let (mut seen, mut samples) = (0, 0);
+        let mut seen = 0;
+        let mut samples = 0;
         while self.stall().is_none() {
             tokio::time::sleep(SAMPLE_INTERVAL).await;
             let call = self.calls.load(Ordering::Acquire);
@@ -231,7 +232,8 @@ impl CommandMonitor {
             recorder.write(Some((CommandStage::Stalled, command)));
         }
         let mut stall = Stall { command: recorder.current.as_ref().map(CommandName::of) };
-        let (stuck, variant) = (stall.describe(), self.variant_of(recorder.current));
+        let stuck = stall.describe();
+        let variant = self.variant_of(recorder.current);
         tracing::error!(
             "{stuck}{variant}, so nothing else runs here. Correct the application, and restart the replica"
         );

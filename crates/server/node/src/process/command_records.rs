@@ -34,7 +34,8 @@ pub struct CommandName {
 
 impl CommandName {
     pub(super) fn of(command: &LoggedCommand) -> Self {
-        let (block, position) = (command.block.0, command.position);
+        let block = command.block.0;
+        let position = command.position;
         let id = format!("{block}-{position}-{:.ID_DIGITS$}", command.block_id.to_hex());
         Self { id, block, position, author: Some(command.author.to_hex()) }
     }
@@ -42,7 +43,8 @@ impl CommandName {
     /// Returns the block in a command's ID, or `None` if `id` is not such an ID.
     pub fn block_in(id: &str) -> Option<u64> {
         let [block, position, digits] = id.split('-').collect::<Vec<_>>()[..] else { return None };
-        let (number, position) = (block.parse::<u64>().ok()?, position.parse::<u32>().ok()?);
+        let number = block.parse::<u64>().ok()?;
+        let position = position.parse::<u32>().ok()?;
         // IDs are compared as text, so each has only one spelling.
         let is_hex =
             digits.len() == ID_DIGITS && digits.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));

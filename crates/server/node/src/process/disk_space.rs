@@ -166,7 +166,8 @@ impl DiskSpace {
             loop {
                 let pause_ms = (space.spare_bytes() / WRITTEN_BYTES_PER_MS).clamp(PAUSE_MIN_MS, PAUSE_MAX_MS);
                 tokio::time::sleep(Duration::from_millis(pause_ms)).await;
-                let (space, path) = (Arc::clone(&space), path.clone());
+                let space = Arc::clone(&space);
+                let path = path.clone();
                 let growth = growth.clone();
                 // A hung disk can block the measurement too.
                 drop(tokio::task::spawn_blocking(move || space.measure(&path, min_free, &growth)).await);

@@ -121,7 +121,8 @@ impl PastEvidence {
     }
 
     fn reported<T>(&self, entry: impl Fn(&PastProof) -> Option<T>) -> Vec<T> {
-        let (proofs, mut digits) = (self.proofs(), 0);
+        let proofs = self.proofs();
+        let mut digits = 0;
         let entries = proofs.all.iter().filter_map(|proof| Some((proof.digits.len(), entry(proof)?)));
         let fitting = entries.take_while(|(length, _)| {
             digits += length;

@@ -89,7 +89,8 @@ impl ReplyPolicy {
     /// Returns the hint that is sent to clients. It is only advisory, so the fields need not be
     /// read atomically together.
     pub(crate) fn hint(&self, is_crowded: bool) -> Hint {
-        let (view, window_us) = (self.view.load(Ordering::Relaxed), self.window_us.load(Ordering::Relaxed));
+        let view = self.view.load(Ordering::Relaxed);
+        let window_us = self.window_us.load(Ordering::Relaxed);
         Hint::new(View(view), window_us, is_crowded)
     }
 }

@@ -97,7 +97,8 @@ impl Queue {
         let max = if is_clients_turn_now { CLIENTS_CHECKS_MAX } else { BATCH_CHECKS_MAX };
         let mut next =
             || if is_clients_turn_now { clients.pop_front() } else { members.pop().map(|(_, job)| job) };
-        let (mut jobs, mut total) = (Vec::new(), 0);
+        let mut jobs = Vec::new();
+        let mut total = 0;
         while total < max
             && let Some(job) = next()
         {
@@ -181,7 +182,8 @@ impl Workers {
     ) -> Result<Self, NodeError> {
         let owner = Owner(Arc::default());
         for index in 0..count {
-            let (scheme, queue) = (Arc::clone(scheme), Arc::clone(&owner.0));
+            let scheme = Arc::clone(scheme);
+            let queue = Arc::clone(&owner.0);
             supervisor.thread(&format!("verify-{index}"), move || {
                 work(&*scheme, &queue);
                 Ok(())
@@ -203,7 +205,8 @@ impl Workers {
         let turn = if injected_bugs::is_on(Bug::LongJobsUndivided) { usize::MAX } else { TURN_CHECKS_MAX };
         self.queue.add(|waiting| {
             waiting.count += 1;
-            let (from_member, number) = (Some(from), waiting.count);
+            let from_member = Some(from);
+            let number = waiting.count;
             let job = Job { from: from_member, number, checks, verdicts: Vec::new(), turn, on_verdicts };
             waiting.members.push(from, job);
         });

@@ -51,15 +51,18 @@ pub fn rebuild_state(
     approve: impl FnOnce(&[Sequence]) -> bool,
 ) -> Result<Option<PathBuf>, RebuildError> {
     let config = Settings::load_with(&home.config(), [])?;
-    let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
+    let roster = LoadedMembership::load(home)?;
+    let keys = home.keys()?;
     let identity = roster.identity(home, &keys.consensus.public_key());
-    let (clock, [reader, application]) = (Clock::start(), applications);
+    let clock = Clock::start();
+    let [reader, application] = applications;
     let watch = Arc::new(DiskWatch::new(clock));
     let (Disk { logs, log, ledger: old, monitor, .. }, _) =
         Disk::open(home, &config, &identity, &keys, reader, &watch, Intent::Rebuild)?;
     let stable = latest_stable(&log.recovered.records);
     let confirmed = stable.as_ref().map_or(Sequence(0), |stable| stable.sequence);
-    let (directory, committee) = (&logs.data_dir, &identity.committee.committee);
+    let directory = &logs.data_dir;
+    let committee = &identity.committee.committee;
     let settings = LedgerSettings {
         lineage: &identity.lineage,
         quorum: committee.quorum().map_err(NodeError::Size)?,
@@ -189,16 +192,19 @@ fn start_of_log(records: &[Record], old: &Ledger<LookupCallback>, floor: Sequenc
         _ => None,
     });
     let parents: BTreeMap<Digest, Digest> = parents.collect();
-    let (mut sequence, mut id) = (old.executor().executed(), old.executor().executed_id());
+    let mut sequence = old.executor().executed();
+    let mut id = old.executor().executed_id();
     while let Some(parent) = parents.get(&id).filter(|_| sequence > floor) {
-        (sequence, id) = (Sequence(sequence.0 - 1), *parent);
+        sequence = Sequence(sequence.0 - 1);
+        id = *parent;
     }
     (sequence, id)
 }
 
 fn archived(archive: &Archive, sequence: Sequence) -> Result<Option<Arc<OrderedBlock>>, NodeError> {
     let Some(found) = archive.block(sequence)? else { return Ok(None) };
-    let (block, certificate) = (Arc::clone(&found.ordered.block), archive.certificate(sequence)?);
+    let block = Arc::clone(&found.ordered.block);
+    let certificate = archive.certificate(sequence)?;
     Ok(Some(Arc::new(OrderedBlock { id: found.id(), block, certificate })))
 }
 

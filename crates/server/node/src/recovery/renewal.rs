@@ -82,11 +82,12 @@ pub(crate) fn delete_previous_keys(home: &NodeDir) {
 /// # Errors
 /// Fails if a replica is running in the directory, or if its keys or log cannot be read.
 pub fn may_vote(home: &NodeDir) -> Result<bool, NodeError> {
-    let (directory, key) = (Arc::new(DataLock::open(home.root())?.0), home.keys()?.consensus.public_key());
+    let directory = Arc::new(DataLock::open(home.root())?.0);
+    let key = home.keys()?.consensus.public_key();
     let logs = Logs::new(&directory, key, LogOptions::default().segment_bytes);
     // Only the voting state matters, so pretend that every block was executed.
-    let (epoch, all) =
-        (logs.newest()?, Executed { sequence: Sequence(u64::MAX), id: Digest::ZERO, header: None });
+    let epoch = logs.newest()?;
+    let all = Executed { sequence: Sequence(u64::MAX), id: Digest::ZERO, header: None };
     let (log, recovered, _) = ReplicaLog::recover(logs.open(epoch)?, all)?;
     Ok(OpenLog { epoch, log, recovered }.may_vote())
 }

@@ -100,7 +100,8 @@ fn gap_in(recovered: &Recovered) -> Option<String> {
     let Some(last) = last_promise(recovered) else {
         return Some("has lost this replica's voting state".into());
     };
-    let ((executed, executed_id), end) = (recovered.executed, last.high_rank.sequence);
+    let (executed, executed_id) = recovered.executed;
+    let end = last.high_rank.sequence;
     if end < executed {
         return Some(format!(
             "ends at block {end}, but the state ends at block {executed}, so one of them is an older copy"
@@ -114,7 +115,8 @@ fn gap_in(recovered: &Recovered) -> Option<String> {
         _ => None,
     });
     let blocks: BTreeMap<_, _> = blocks.collect();
-    let (mut id, mut lowest) = (last.high_id, end.next());
+    let mut id = last.high_id;
+    let mut lowest = end.next();
     while id != executed_id {
         let Some(header) = blocks.get(&id) else {
             let log = match lowest > end {
@@ -124,7 +126,8 @@ fn gap_in(recovered: &Recovered) -> Option<String> {
             let is_any = executed > Sequence(0);
             return Some(if is_any { format!("{log}, and the state ends at block {executed}") } else { log });
         };
-        (id, lowest) = (header.parent, header.sequence);
+        id = header.parent;
+        lowest = header.sequence;
     }
     None
 }

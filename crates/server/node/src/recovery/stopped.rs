@@ -52,7 +52,8 @@ impl StoppedReplica {
     /// # Errors
     /// Fails if the replica is running, or if it could not start from this directory.
     pub fn open(home: &NodeDir, application: Box<dyn Application>) -> Result<Self, NodeError> {
-        let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
+        let roster = LoadedMembership::load(home)?;
+        let keys = home.keys()?;
         check_member(home, &roster.identity(home, &keys.consensus.public_key()), &keys)?;
         Self::open_any(home, application)
     }
@@ -60,16 +61,20 @@ impl StoppedReplica {
     /// Like `open`, but also accepts a replica that is not a member.
     pub(super) fn open_any(home: &NodeDir, application: Box<dyn Application>) -> Result<Self, NodeError> {
         let config = Settings::load_with(&home.config(), [])?;
-        let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
+        let roster = LoadedMembership::load(home)?;
+        let keys = home.keys()?;
         let identity = roster.identity(home, &keys.consensus.public_key());
         check_link_key(home, &identity, &keys)?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let (disk, _) = Disk::open(home, &config, &identity, &keys, application, &watch, Intent::Run)?;
         let monitor = disk.monitor;
-        let (directory, ledger, recovered) = (disk.logs.data_dir, disk.ledger, disk.log.recovered);
+        let directory = disk.logs.data_dir;
+        let ledger = disk.ledger;
+        let recovered = disk.log.recovered;
         let found = UnexecutedLog::of(&recovered, identity.committee.committee.epoch());
-        let (keyring, verifier) = (Keyring::new(identity.committee.committee.clone()), Verifier::default());
+        let keyring = Keyring::new(identity.committee.committee.clone());
+        let verifier = Verifier::default();
         let mut replica = Self {
             identity,
             keys,
@@ -303,7 +308,8 @@ impl StoppedReplica {
 pub(super) fn list_posted_blobs<E>(
     page: impl Fn(BlobId, usize) -> Result<Option<Vec<KeptBlob>>, E>,
 ) -> Result<Option<Vec<(BlobId, u64)>>, E> {
-    let (mut posted, mut last) = (Vec::new(), None);
+    let mut posted = Vec::new();
+    let mut last = None;
     loop {
         let Some(mut page) = page(last.unwrap_or(BlobId::MIN), BLOBS_PER_CALL)? else { return Ok(None) };
         // Each page starts with the last blob of the previous one.
@@ -329,8 +335,10 @@ struct UnexecutedLog {
 
 impl UnexecutedLog {
     fn of(recovered: &Recovered, epoch: Epoch) -> Self {
-        let (mut blocks, mut commits) = (BTreeMap::new(), BTreeMap::new());
-        let (mut latest, mut is_retired): (Option<VotingState>, _) = (None, false);
+        let mut blocks = BTreeMap::new();
+        let mut commits = BTreeMap::new();
+        let mut latest: Option<VotingState> = None;
+        let mut is_retired = false;
         for record in &recovered.records {
             match record {
                 Record::Block(block) => {

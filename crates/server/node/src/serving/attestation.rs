@@ -85,7 +85,8 @@ impl Attester {
         let place = state.changes.known().addresses.place(&key).cloned().unwrap_or_default();
         let mut pages: Vec<String> = self.http.iter().map(ToString::to_string).collect();
         if let Some(http) = self.http {
-            let (ip, port) = (http.ip(), http.port());
+            let ip = http.ip();
+            let port = http.port();
             if ip.is_loopback() || ip.is_unspecified() {
                 pages.extend(["127.0.0.1", "localhost", "[::1]"].map(|host| format!("{host}:{port}")));
             }

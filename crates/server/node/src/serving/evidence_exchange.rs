@@ -40,7 +40,8 @@ impl Examined {
         if new.is_empty() {
             return;
         }
-        let (state, scheme) = (Arc::clone(state), Arc::clone(scheme));
+        let state = Arc::clone(state);
+        let scheme = Arc::clone(scheme);
         let verify = move || {
             let evidence = new.iter().filter_map(|offer| read_evidence(&offer.proof).ok());
             let proofs =

@@ -33,7 +33,8 @@ impl ExecutedSender {
     /// reached.
     pub(crate) fn send(&mut self, block: &Arc<ArchivedBlock>) {
         self.waiting.truncate(self.blocks.len());
-        let (before, bytes) = (self.waiting.iter().sum::<usize>(), block.bytes());
+        let before = self.waiting.iter().sum::<usize>();
+        let bytes = block.bytes();
         let has_room = before == 0 || before + bytes <= WAITING_BYTES_MAX;
         self.waiting.push_front(if has_room { bytes } else { 0 });
         // It is not an error if there is no subscriber, for example because no web app is open.
@@ -135,7 +136,8 @@ impl ExecutedBlock {
         let ordered = self.0.block().batches.iter().flat_map(|batch| batch.requests.iter());
         let ordered: BTreeMap<_, _> = ordered.map(|request| (request.body.digest(), request)).collect();
         self.0.results.iter().map(move |result| {
-            let (digest, index) = (result.leaf.request, result.leaf.index);
+            let digest = result.leaf.request;
+            let index = result.leaf.index;
             let operation =
                 ordered.get(&digest).and_then(|request| request.body.operations.get(index as usize));
             let payload = operation.map(|operation| &operation.payload[..]);

@@ -75,9 +75,11 @@ struct Connection {
 
 /// Polls all members in turn until the epoch ends.
 pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
-    let (identity, status) = (state.identity(), &state.status);
+    let identity = state.identity();
+    let status = &state.status;
     let committee = &identity.committee.committee;
-    let (n, f) = (committee.members.len(), committee.quorum().map_or(0, outvote_types::Quorum::f));
+    let n = committee.members.len();
+    let f = committee.quorum().map_or(0, outvote_types::Quorum::f);
     let mut members = vec![Member::default(); n];
     members[identity.me.index()].clock = Some(ClockReading::OWN);
     let mut connections: Vec<Option<Connection>> = members.iter().map(|_| None).collect();
@@ -94,7 +96,8 @@ pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Schem
             if id == identity.me {
                 continue;
             }
-            let (member, connection) = (&mut members[id.index()], &mut connections[id.index()]);
+            let member = &mut members[id.index()];
+            let connection = &mut connections[id.index()];
             let mut answer = None;
             if status.reaches(id) {
                 answer = tokio::time::timeout(RESPONSE_TIMEOUT, asked(&state, id, connection))
@@ -210,7 +213,8 @@ async fn ask_status(
     }
     let Connection { reader, writer } = connection.as_mut()?;
     let query = ToReplica::Inspect { id: 0, what: Blob::new(b"status".to_vec())? };
-    let (asked_us, asked_at) = (Clock::wall().0, Instant::now());
+    let asked_us = Clock::wall().0;
+    let asked_at = Instant::now();
     writer.send(&[encode(&query)]).await.ok()?;
     loop {
         let frame = reader.next().await.ok()??;

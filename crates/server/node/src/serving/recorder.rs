@@ -88,7 +88,8 @@ impl RateLimit {
         if second != self.second {
             let wanted = self.lines.div_ceil(LINES_A_SECOND).max(1);
             self.sampling_shift = wanted.next_power_of_two().trailing_zeros();
-            (self.second, self.lines) = (second, 0);
+            self.second = second;
+            self.lines = 0;
         }
         self.lines = self.lines.saturating_add(1);
         let is_shown = place.is_none_or(|place| place.0.trailing_zeros() >= self.sampling_shift);

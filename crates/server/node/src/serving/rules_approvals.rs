@@ -76,7 +76,8 @@ pub async fn approve_rules<F: Future<Output = ()>>(
     // Restart in each epoch, because approvals are valid for only one epoch and a joining node
     // cannot approve until it is a member.
     loop {
-        let (epoch, place) = (handle.committee().committee.epoch(), handle.place());
+        let epoch = handle.committee().committee.epoch();
+        let place = handle.place();
         let gathering = async {
             handle.state.status.change_rules(|rules| {
                 rules.newest = switch.newest();

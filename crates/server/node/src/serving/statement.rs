@@ -9,9 +9,11 @@ use std::collections::BTreeSet;
 pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> StatusStatement {
     // Read the clock first, so that at the stated time the replica had executed no more than the
     // value read next.
-    let (replica, time) = (state.identity().me, Clock::wall());
+    let replica = state.identity().me;
+    let time = Clock::wall();
     let executed = *state.status.executed().borrow();
-    let (policy, unknown) = (&state.policy, ReplicaStatus::default());
+    let policy = &state.policy;
+    let unknown = ReplicaStatus::default();
     state.status.read(|report| {
         let own = report.replicas.get(replica.index()).unwrap_or(&unknown);
         let heard = report.replicas.iter().filter(|entry| entry.reachable);

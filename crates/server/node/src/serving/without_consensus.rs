@@ -22,7 +22,9 @@ pub(crate) async fn serve_outside(
 ) {
     let mut serving = JoinSet::new();
     while let Some(ClientConnection { reader, writer, displaced, .. }) = clients.recv().await {
-        let (state, services, blobs) = (Arc::clone(&state), services.clone(), Arc::clone(&blobs));
+        let state = Arc::clone(&state);
+        let services = services.clone();
+        let blobs = Arc::clone(&blobs);
         serving.spawn(async move {
             tokio::select! {
                 _ = serve(reader, writer, &state, &services, &blobs) => {}
@@ -42,7 +44,8 @@ async fn serve(
 ) -> Option<()> {
     loop {
         let frame = reader.next().await.ok()??;
-        let (message, bytes) = (decode(&frame).ok()?, frame.len());
+        let message = decode(&frame).ok()?;
+        let bytes = frame.len();
         drop(frame);
         // H21: serve only membership proofs, this node's own status, and blobs for peers.
         // Otherwise, two former members could keep a client in an old epoch.

@@ -203,8 +203,9 @@ impl NodeResources {
         let (dispatcher_task, lookup_thread) =
             answerers(state, scheme, self.archive.clone(), (dispatcher, lookups));
         let Receivers { core: inbox, log: log_jobs, dispatcher, lookups } = receivers;
-        let (supervisor, directory, (give_back, given_back)) =
-            (shutdown.supervisor(), Arc::clone(&self.logs.data_dir), oneshot::channel());
+        let supervisor = shutdown.supervisor();
+        let directory = Arc::clone(&self.logs.data_dir);
+        let (give_back, given_back) = oneshot::channel();
         epoch_runtime.log = Some(given_back);
         epoch_runtime.threads.push(supervisor.thread("answers", move || answer_thread.run())?);
         epoch_runtime.threads.push(supervisor.thread("lookups", move || lookup_thread.run(&lookups))?);
@@ -261,7 +262,8 @@ impl NodeResources {
         epoch_runtime: &mut EpochRuntime,
         core: Option<(CoreSender, Option<Handle>)>,
     ) -> Result<(PeerSender, mpsc::Receiver<ClientConnection>), NodeError> {
-        let (identity, clients_max) = (self.state.identity(), self.config.limits.client_connections);
+        let identity = self.state.identity();
+        let clients_max = self.config.limits.client_connections;
         let started =
             self.shutdown.with_port(|port| start_links(identity, &self.link, clients_max, port, core))?;
         Ok((epoch_runtime.links.insert(started.links).sender(), started.clients))
@@ -324,7 +326,8 @@ impl NodeResources {
             policy: Arc::clone(&self.state.policy),
             audit: Arc::clone(&self.state.audit),
         };
-        let (recorder, disk) = (self.state.recorder.clone(), Arc::clone(&self.watch));
+        let recorder = self.state.recorder.clone();
+        let disk = Arc::clone(&self.watch);
         CoreParts { sinks, report, recorder, disk, clock: self.clock, block_clock }
     }
 

@@ -58,12 +58,14 @@ impl Epochs {
         offline_since: OfflineSince,
         rejoining: Rejoining,
     ) -> Self {
-        let (resources, events) = (Arc::new(resources), mpsc::unbounded_channel().1);
+        let resources = Arc::new(resources);
+        let events = mpsc::unbounded_channel().1;
         let mut address = resources.home.own_place();
         if let (Some(saved), Some(http)) = (&mut address, &resources.web_address) {
             saved.place.http.clone_from(http);
         }
-        let (key, retain_blocks) = (Arc::clone(&resources.scheme), resources.config.limits.retain_blocks);
+        let key = Arc::clone(&resources.scheme);
+        let retain_blocks = resources.config.limits.retain_blocks;
         Self {
             node: LocalNode { member: resources.own(), key, retain_blocks, address },
             maintenance: MembershipMaintenance::new(&resources, offline_since),
@@ -136,12 +138,16 @@ impl Epochs {
     /// up within the same epoch.
     async fn until_runtime_ends(&mut self) -> Result<Option<(Arc<Identity>, Vec<String>)>, NodeError> {
         let resources = Arc::clone(&self.resources);
-        let (membership, epoch) = (&resources.state.changes, resources.state.identity().lineage.epoch());
-        let (mut versions, mut revisions) = (membership.versions(), membership.revisions());
-        let (key, handovers) = (resources.own().consensus_key, &resources.state.identity().handovers);
+        let membership = &resources.state.changes;
+        let epoch = resources.state.identity().lineage.epoch();
+        let mut versions = membership.versions();
+        let mut revisions = membership.revisions();
+        let key = resources.own().consensus_key;
+        let handovers = &resources.state.identity().handovers;
         loop {
             let (transition, next) = membership.update(|machine| {
-                let (transition, known) = (machine.transition(), &machine.state);
+                let transition = machine.transition();
+                let known = &machine.state;
                 let next = (transition == Transition::NextEpoch).then(|| {
                     let names = known.addresses.file_of(known.lineage.present()).1;
                     (Arc::new(identity_in(known, &key, handovers.clone(), &resources.home)), names)
@@ -180,7 +186,8 @@ impl Epochs {
         if self.log.is_none() {
             // Without a log, the log thread has failed and the node is stopping.
             let Some(log) = log else { return std::future::pending().await };
-            let (epoch, recovered) = (state.identity().lineage.epoch(), log.legacy()?);
+            let epoch = state.identity().lineage.epoch();
+            let recovered = log.legacy()?;
             self.log = Some(OpenLog { epoch, log, recovered });
             let own = |report: &Status| {
                 report.replicas.get(usize::from(report.me)).map(|own| own.behaviour.clone())
@@ -207,7 +214,9 @@ impl Epochs {
     async fn start_runtime(&mut self, is_first: bool) -> Result<(), NodeError> {
         let (resources, Some(log)) = (Arc::clone(&self.resources), self.log.take()) else { return Ok(()) };
         let lineage = Arc::clone(&resources.state.identity().lineage);
-        let (epoch, base, key) = (lineage.epoch(), lineage.base(), resources.own().consensus_key);
+        let epoch = lineage.epoch();
+        let base = lineage.base();
+        let key = resources.own().consensus_key;
         if is_first {
             let newest = log.epoch;
             blocking(&resources, move |resources| resources.logs.close_before(newest)).await?;
@@ -327,7 +336,8 @@ impl Epochs {
 
     fn take_role(&mut self, role: Role, may_vote: bool) {
         let state = &self.resources.state;
-        let (node, lineage) = (self.node.clone(), Arc::clone(&state.identity().lineage));
+        let node = self.node.clone();
+        let lineage = Arc::clone(&state.identity().lineage);
         state.changes.control(|machine| machine.start_runtime(Runtime { node, lineage, role, may_vote }));
         state.status.change(|report| {
             let entered = (role == Role::Member).then_some(report.me);

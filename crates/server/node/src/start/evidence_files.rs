@@ -28,7 +28,8 @@ pub(super) fn of_ended_log(log: &OpenLog, lineage: &CommitteeChain) -> Vec<(Epoc
 
 /// Writes one proof durably, in the format that `outvote evidence verify` reads.
 pub(super) fn save(resources: &NodeResources, epoch: Epoch, evidence: &Evidence) -> Result<(), NodeError> {
-    let (epoch, id) = (epoch.0, evidence.id().to_hex());
+    let epoch = epoch.0;
+    let id = evidence.id().to_hex();
     let text = serde_json::json!({ "id": id, "epoch": epoch, "proof": hex::encode(encode(evidence)) });
     let name = format!("{}-{epoch}-{id:.8}.json", ReplicaFile::Evidence.name());
     replace(&resources.logs.data_dir.path().join(name), format!("{text}\n").as_bytes())

@@ -30,7 +30,8 @@ pub(super) fn start_execution(
         let data = resources.logs.data_dir.path().into();
         resources.shutdown.add_task(leftovers::sweep(data, age, resources.execution.clone()));
     }
-    let (watches, execution) = (Arc::clone(&resources.state.watches), resources.execution.clone());
+    let watches = Arc::clone(&resources.state.watches);
+    let execution = resources.execution.clone();
     let query_threads = QueryThreads::start(
         ledger.executor(),
         &resources.shutdown.supervisor(),

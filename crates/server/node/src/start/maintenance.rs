@@ -42,8 +42,8 @@ pub(super) struct MembershipMaintenance {
 
 impl MembershipMaintenance {
     pub(super) fn new(resources: &NodeResources, offline_since: OfflineSince) -> Self {
-        let (filed, version) =
-            (resources.state.identity().committee.clone(), *resources.state.changes.versions().borrow());
+        let filed = resources.state.identity().committee.clone();
+        let version = *resources.state.changes.versions().borrow();
         let last_saved = (version, offline_since.clone());
         Self {
             role: Role::Behind,
@@ -104,7 +104,8 @@ impl MembershipMaintenance {
     }
 
     fn show(&self, resources: &NodeResources) {
-        let (state, executed) = (&resources.state, *resources.state.status.executed().borrow());
+        let state = &resources.state;
+        let executed = *resources.state.status.executed().borrow();
         let known = state.changes.known();
         let changes = known.change_reports(&resources.own().consensus_key, executed);
         let changes: Vec<_> = changes.into_iter().map(ChangeStatus::from).collect();
@@ -121,7 +122,8 @@ impl MembershipMaintenance {
             report.entered.dedup();
             let has_changed =
                 report.entered.len() > before || report.changes != changes || report.forks != forks;
-            (report.changes, report.forks) = (changes, forks);
+            report.changes = changes;
+            report.forks = forks;
             has_changed
         });
     }
@@ -164,7 +166,8 @@ impl MembershipMaintenance {
     /// Deletes the old logs (H17), and the consensus key that has left the committee (H21, H33). A
     /// failure is only logged, because stopping would not fix it.
     async fn clear(&mut self, resources: &Arc<NodeResources>) {
-        let (epoch, role) = (self.filed.committee.epoch(), self.role);
+        let epoch = self.filed.committee.epoch();
+        let role = self.role;
         let cleared = blocking(resources, move |resources| match role {
             Role::Member => {
                 renewal::delete_previous_keys(&resources.home);
@@ -190,7 +193,8 @@ impl MembershipMaintenance {
         if due == self.last_saved || self.saved_at.is_some_and(|at| at.elapsed() < SAVE_INTERVAL) {
             return;
         }
-        (self.last_saved, self.saved_at) = (due, Some(Instant::now()));
+        self.last_saved = due;
+        self.saved_at = Some(Instant::now());
         let notes = SavedMembership::of(&resources.state.changes.known(), self.last_saved.1.clone());
         if let Err(error) = blocking(resources, move |resources| notes.save(&resources.home)).await {
             tracing::warn!(%error, "cannot save the pending membership changes; they will be fetched from peers after a \
@@ -201,7 +205,8 @@ impl MembershipMaintenance {
 
 /// X4: reports and saves the proofs from earlier epochs that other members have provided.
 async fn keep_fetched_evidence(resources: &Arc<NodeResources>) {
-    let (state, fetched) = (&resources.state, resources.state.past_evidence.take_unsaved());
+    let state = &resources.state;
+    let fetched = resources.state.past_evidence.take_unsaved();
     if fetched.is_empty() {
         return;
     }

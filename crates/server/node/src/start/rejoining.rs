@@ -43,7 +43,8 @@ impl Rejoining {
     }
 
     pub(super) async fn maintain(&mut self, resources: &Arc<NodeResources>, node: &LocalNode, role: Role) {
-        let (membership, status) = (&resources.state.changes, &resources.state.status);
+        let membership = &resources.state.changes;
+        let status = &resources.state.status;
         for previous in self.previous_keys.iter().filter(|_| role == Role::Newcomer) {
             membership.update(|machine| machine.state.request_rejoining(node, previous));
         }
@@ -53,7 +54,8 @@ impl Rejoining {
             // H34: new keys would give a replica new budgets.
             accused.extend(status.members_in_debt(&resources.state.identity().committee.committee));
             let epoch = resources.state.identity().lineage.epoch();
-            let (is_linked, is_liar) = (|id| status.reaches(id), |id: ReplicaId| accused.contains(&id.0));
+            let is_linked = |id| status.reaches(id);
+            let is_liar = |id: ReplicaId| accused.contains(&id.0);
             membership.update(|machine| {
                 // The IDs above belong to the committee in which this replica runs.
                 if machine.state.lineage.epoch() != epoch {
@@ -74,7 +76,8 @@ impl Rejoining {
         if record == self.saved && !self.is_unsaved {
             return;
         }
-        let (path, bytes) = (resources.home.root().join(ReplicaFile::Rejoining), encode(&record));
+        let path = resources.home.root().join(ReplicaFile::Rejoining);
+        let bytes = encode(&record);
         self.saved = record;
         let written = blocking(resources, move |_| replace(&path, &bytes)).await;
         let has_warned = std::mem::replace(&mut self.is_unsaved, written.is_err());

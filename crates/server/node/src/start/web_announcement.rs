@@ -24,7 +24,8 @@ impl WebAnnouncement {
     /// it does not undo a later `committee set-address --http`.
     pub(super) fn try_announce(&mut self, resources: &NodeResources) {
         let Some(http) = &self.pending else { return };
-        let (state, identity) = (&resources.state, resources.state.identity());
+        let state = &resources.state;
+        let identity = resources.state.identity();
         let ids = (0..).map(ReplicaId).take(identity.committee.committee.members.len());
         let peers: Vec<ReplicaId> = ids.filter(|id| *id != identity.me).collect();
         if peers.iter().any(|peer| state.status.reaches(*peer)) {

@@ -155,7 +155,9 @@ async fn the_address_with_most_unread_data_is_evicted_for_another_address() {
 #[tokio::test]
 async fn many_concurrent_requests_evict_no_more_than_a_fair_share() {
     let side = side(Silent::default());
-    let (unread, mut asked, mut served) = (unread_by_four(&side).await, Vec::new(), 0);
+    let unread = unread_by_four(&side).await;
+    let mut asked = Vec::new();
+    let mut served = 0;
     for _ in 0..8 {
         asked.push(get_from(&side, "198.51.100.1", "/long").await);
     }
@@ -179,7 +181,9 @@ async fn many_concurrent_requests_evict_no_more_than_a_fair_share() {
 #[tokio::test]
 async fn few_application_responses_wait_to_be_rendered() {
     const CROWD: usize = 300;
-    let (application, mut crowd, mut answered) = (Silent::default(), Vec::new(), 0);
+    let application = Silent::default();
+    let mut crowd = Vec::new();
+    let mut answered = 0;
     let side = side(application.clone());
     for _ in 0..CROWD {
         crowd.push(get(&side, "/asked").await);
@@ -200,7 +204,8 @@ async fn few_application_responses_wait_to_be_rendered() {
 // B1, B3: their queries stay queued ahead of all other clients' queries.
 #[tokio::test]
 async fn clients_that_disconnect_after_a_request_use_no_more_slots_than_those_that_wait() {
-    let (application, pause) = (Silent::default(), Duration::from_millis(20));
+    let application = Silent::default();
+    let pause = Duration::from_millis(20);
     let side = side(application.clone());
     for _ in 0..6 {
         let mut crowd = Vec::new();
@@ -240,7 +245,8 @@ async fn upload_slowly(side: &HttpSide, path: &str, bytes_per_second: usize) -> 
 #[tokio::test]
 #[ignore = "slow"]
 async fn only_a_blob_upload_may_exceed_the_body_timeout_at_64_kbit_per_second() {
-    let (side, chunk) = (side(Silent::default()), format!("/api/v1/blobs/{}/0", "0".repeat(88)));
+    let side = side(Silent::default());
+    let chunk = format!("/api/v1/blobs/{}/0", "0".repeat(88));
     let statuses = tokio::join!(
         upload_slowly(&side, &chunk, 8000),
         upload_slowly(&side, &chunk, 100),

@@ -24,7 +24,8 @@ fn existing_files_are_kept_when_a_new_directory_is_abandoned() {
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 fn a_symlink_to_another_disk_and_its_existing_contents_are_kept() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let folder = tempfile::tempdir().unwrap();
+    let disk = tempfile::tempdir().unwrap();
     let link = folder.path().join("data");
     symlink(disk.path(), &link);
     let begin = || NewDirectory::begin(folder.path(), |name| name == "data").unwrap();

@@ -19,7 +19,8 @@ fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
 // Faults: F-P19
 #[test]
 fn every_thread_and_task_of_a_replica_is_started_by_the_supervisor() {
-    let (root, mut all) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), Vec::new());
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let mut all = Vec::new();
     sources(&root, &mut all);
     let mut starters = Vec::new();
     for path in all {

@@ -11,7 +11,8 @@ fn utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
 
 #[test]
 fn a_text_file_reads_the_same_in_every_encoding() {
-    let (marked, windows) = (format!("\u{feff}{TEXT}"), TEXT.replace('\n', "\r\n"));
+    let marked = format!("\u{feff}{TEXT}");
+    let windows = TEXT.replace('\n', "\r\n");
     let mut forms =
         vec![TEXT.as_bytes().to_vec(), marked.clone().into_bytes(), TEXT.replace('\n', "\r").into()];
     for text in [TEXT, &marked, &windows, &format!("\u{feff}{windows}")] {

@@ -119,7 +119,8 @@ async fn proxy(
     let (mut from_client, mut to_client) = tokio::io::split(tls.accept(client).await?);
     let (from_relay, mut to_relay) = relay.into_split();
     let downstream = async {
-        let (mut from_relay, mut head) = (BufReader::new(from_relay), Vec::new());
+        let mut from_relay = BufReader::new(from_relay);
+        let mut head = Vec::new();
         while !head.ends_with(b"\r\n\r\n") && from_relay.read_until(b'\n', &mut head).await? > 0 {}
         to_client.write_all(&head).await?;
         if !head.starts_with(b"HTTP/1.1 101") {

@@ -43,7 +43,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
         relay.tls = Some(TlsConfig::new((everywhere, 443), CertConfig::Manual { server_config }));
     }
     let mut config = ServerConfig::default();
-    (config.relay, config.quic) = (Some(relay), Some(quic));
+    config.relay = Some(relay);
+    config.quic = Some(quic);
     let _server = Server::spawn(config).await?;
     std::fs::write(certificate_file, identity.cert.pem())?;
     std::future::pending().await

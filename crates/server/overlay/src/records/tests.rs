@@ -47,7 +47,8 @@ fn a_process_with_an_older_record_does_not_roll_back_the_file() {
 #[test]
 fn a_replica_replaces_a_record_that_it_signed_while_its_clock_was_ahead() {
     let ahead = Record::sign(&secret(1), 1000, routes(RELAY, 1));
-    let (mut own, mut of_peer) = (holding(&ahead), holding(&ahead));
+    let mut own = holding(&ahead);
+    let mut of_peer = holding(&ahead);
     own.sign(&secret(1), routes(RELAY, 1), 2000);
     assert_eq!(own, of_peer, "unchanged routes need no new record");
     own.sign(&secret(1), routes("", 2), 5);

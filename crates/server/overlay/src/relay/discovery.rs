@@ -85,7 +85,8 @@ fn server_config(certificate: Arc<dyn ResolvesServerCert>) -> Result<noq::Server
 
 /// QUIC itself reports the address, so this only keeps connections open, within bounds.
 async fn serve(endpoint: noq::Endpoint) {
-    let (mut handshakes, mut attempts) = (Handshakes::default(), JoinSet::new());
+    let mut handshakes = Handshakes::default();
+    let mut attempts = JoinSet::new();
     let mut open: Vec<(Source, noq::Connection)> = Vec::new();
     let mut seconds = tokio::time::interval(Duration::from_secs(1));
     loop {

@@ -111,15 +111,18 @@ impl Slots {
     /// Takes a slot for a new connection. It may be a member's, so it is never refused. An older
     /// one that has not logged in yet gives way instead.
     pub(super) fn take(shared: &Arc<Mutex<Self>>, from: IpAddr) -> Slot {
-        let (mut slots, from) = (lock(shared), network(from));
+        let mut slots = lock(shared);
+        let from = network(from);
         let waiting = slots.select(|entry| entry.key.is_none());
         if waiting.len() >= LOGINS_MAX {
             let own_oldest = waiting.iter().find(|(other, _)| *other == from).unwrap_or(&waiting[0]).1;
             slots.entries.remove(&eviction_victim(&waiting, from).unwrap_or(own_oldest));
         }
-        let ((keep, evicted), number) = (oneshot::channel(), slots.next);
+        let (keep, evicted) = oneshot::channel();
+        let number = slots.next;
         slots.next += 1;
-        let (receivers, new_senders_until) = (BTreeSet::new(), Instant::now());
+        let receivers = BTreeSet::new();
+        let new_senders_until = Instant::now();
         slots.entries.insert(number, Entry { from, key: None, receivers, new_senders_until, _keep: keep });
         Slot { slots: Arc::clone(shared), number, evicted: Some(evicted) }
     }
@@ -139,7 +142,8 @@ impl Slot {
     /// there is no room.
     pub(super) fn identify(&self, key: PublicKey) -> Option<bool> {
         let mut slots = lock(&self.slots);
-        let (from, is_member) = (slots.entries.get(&self.number)?.from, slots.members.contains(&key));
+        let from = slots.entries.get(&self.number)?.from;
+        let is_member = slots.members.contains(&key);
         let same_key = slots.select(|entry| entry.key == Some(key));
         let strangers = slots.select(|entry| entry.key.is_some() && slots.member(entry).is_none());
         if same_key.len() >= PER_KEY_MAX {
@@ -153,7 +157,8 @@ impl Slot {
 
     /// Counts a received frame. Returns the time until which reading must pause, if any.
     pub(super) fn charge(&self, bytes: usize) -> Option<Instant> {
-        let (mut slots, now) = (lock(&self.slots), Instant::now());
+        let mut slots = lock(&self.slots);
+        let now = Instant::now();
         let share = slots.entries.get(&self.number).and_then(|entry| slots.member(entry));
         let used_until = slots.used_until.entry(share).or_insert(now);
         *used_until = now.max(*used_until) + cost(bytes, BYTES_PER_SECOND);
@@ -163,7 +168,8 @@ impl Slot {
     /// Counts a packet for `receiver`. Returns false if it must be dropped, which makes QUIC slow
     /// down. A pause would not do, because each new connection could send a packet before it.
     pub(super) fn may_forward(&self, receiver: PublicKey, bytes: usize) -> bool {
-        let (mut slots, now) = (lock(&self.slots), Instant::now());
+        let mut slots = lock(&self.slots);
+        let now = Instant::now();
         let is_member = slots.entries.get(&self.number).and_then(|entry| slots.member(entry)).is_some();
         if !is_member && !slots.introduce(self.number, receiver, now) {
             return false;

@@ -17,7 +17,8 @@ fn working(relays: &[&str]) -> RelayList {
 
 #[test]
 fn each_public_relay_is_dialled_with_the_same_key_before_iroh_would_leave_it() {
-    let (mut list, start) = (working(&[PUBLIC_RELAYS]), Instant::now());
+    let mut list = working(&[PUBLIC_RELAYS]);
+    let start = Instant::now();
     let first = list.start_keep_alives(start);
     assert_eq!(first.len(), list.states().len());
     assert_eq!(list.start_keep_alives(start + Duration::from_secs(1)), []);
@@ -26,7 +27,8 @@ fn each_public_relay_is_dialled_with_the_same_key_before_iroh_would_leave_it() {
 
 #[test]
 fn a_working_relay_is_checked_less_and_less_often_until_something_goes_wrong() {
-    let (mut list, start) = (RelayList::new(CLUSTER), Instant::now());
+    let mut list = RelayList::new(CLUSTER);
+    let start = Instant::now();
     list.add("https://relay.test").unwrap();
     let checks_in = |list: &mut RelayList, seconds: std::ops::Range<u64>| -> Vec<u64> {
         let is_checked = |second: &u64| {
@@ -68,7 +70,8 @@ fn only_one_relay_of_each_owner_is_used_until_something_goes_wrong() {
         |list, _| drop(list.give_to_new_endpoint()),
     ];
     for (home, trouble) in [public, own.parse().unwrap()].iter().cycle().zip(troubles) {
-        let (mut list, start) = (working(&[PUBLIC_RELAYS, own]), Instant::now());
+        let mut list = working(&[PUBLIC_RELAYS, own]);
+        let start = Instant::now();
         let after = |minutes: u64| start + Duration::from_secs(60 * minutes);
         list.set_home(Some(home.clone()));
         list.set_direct(true, start);
@@ -85,7 +88,8 @@ fn only_one_relay_of_each_owner_is_used_until_something_goes_wrong() {
 
 #[test]
 fn a_resting_list_asks_for_the_address_once_an_hour_and_whenever_it_is_needed() {
-    let (mut list, start) = (working(&["https://first.test", "https://second.test"]), Instant::now());
+    let mut list = working(&["https://first.test", "https://second.test"]);
+    let start = Instant::now();
     list.set_home(Some("https://first.test".parse().unwrap()));
     // Each row has the second, whether links are direct, whether a client is relayed, and how many
     // relays are asked.
@@ -135,7 +139,8 @@ fn hosts_in_use(list: &mut RelayList) -> Vec<String> {
 
 #[test]
 fn a_ban_lasts_a_day_and_a_new_url_does_not_end_it() {
-    let (mut list, now) = (RelayList::new(CLUSTER), Instant::now());
+    let mut list = RelayList::new(CLUSTER);
+    let now = Instant::now();
     let url = |host: &str| format!("https://{host}");
     let parsed = |host: &str| url(host).parse::<RelayUrl>().unwrap();
     list.add(&url("chosen.test")).unwrap();
@@ -154,7 +159,8 @@ fn a_ban_lasts_a_day_and_a_new_url_does_not_end_it() {
 
 #[test]
 fn withdrawing_a_relay_before_its_flood_does_not_avoid_the_ban() {
-    let (mut list, liar) = (RelayList::new(CLUSTER), "https://liar.test");
+    let mut list = RelayList::new(CLUSTER);
+    let liar = "https://liar.test";
     list.set_members(&[liar.into()]);
     list.set_members(&[]);
     assert!(list.ban(&liar.parse().unwrap(), Instant::now()));

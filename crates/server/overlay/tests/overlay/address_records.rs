@@ -27,7 +27,8 @@ async fn call_until(callers: &[&Endpoint], first: &[SocketAddr], is_done: impl A
 
 #[tokio::test]
 async fn a_connected_client_learns_a_new_relay_unless_it_refuses_offers() {
-    let (server, directory) = (Server::start().await, tempfile::tempdir().unwrap());
+    let server = Server::start().await;
+    let directory = tempfile::tempdir().unwrap();
     let file = |accepts: bool| directory.path().join(accepts.to_string());
     let [client, refusing] = [true, false].map(|accepts| {
         let settings = settings().trust(server.root.path()).unwrap().offered_relays(accepts);
@@ -64,7 +65,8 @@ async fn a_broken_relay_does_not_keep_two_members_apart() {
 
 #[tokio::test]
 async fn two_members_of_four_correct_an_outdated_record() {
-    let (keys, silent) = ([1, 2, 3, 4].map(public), std::net::UdpSocket::bind("127.0.0.1:0").unwrap());
+    let keys = [1, 2, 3, 4].map(public);
+    let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     let secret = iroh::SecretKey::from_bytes(&key_seed(4));
     let body = format!("{};1;;{}", BASE64URL_NOPAD.encode(&keys[3].0), silent.local_addr().unwrap());
     let signature = secret.sign(format!("outvote address record v1\n{body}").as_bytes());

@@ -34,9 +34,11 @@ async fn proxy(mut client: TcpStream, honest: SocketAddr, mut lies: watch::Recei
 
 #[tokio::test]
 async fn an_endpoint_bans_the_relay_that_invents_senders_and_keeps_the_other() {
-    let (behind, honest) = (Server::start_plain().await, Server::start_plain().await);
+    let behind = Server::start_plain().await;
+    let honest = Server::start_plain().await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (liar, (lie, lies)) = (format!("http://{}", listener.local_addr().unwrap()), watch::channel(false));
+    let liar = format!("http://{}", listener.local_addr().unwrap());
+    let (lie, lies) = watch::channel(false);
     tokio::spawn(async move {
         while let Ok((client, _)) = listener.accept().await {
             tokio::spawn(proxy(client, behind.address, lies.clone()));

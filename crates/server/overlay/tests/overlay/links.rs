@@ -25,13 +25,17 @@ async fn a_member_with_a_key_address_dials_one_with_a_host_address_whichever_com
 
 #[tokio::test]
 async fn a_restarted_member_dials_the_address_that_it_saved() {
-    let (directory, members) = (tempfile::tempdir().unwrap(), two_members());
+    let directory = tempfile::tempdir().unwrap();
+    let members = two_members();
     let file = directory.path().join("peers");
     let first = || Arc::new(Endpoint::for_replica(&key_pair(1), settings().peers_file(file.clone())));
-    let (one, two) = (first(), Arc::new(Endpoint::for_replica(&key_pair(2), settings())));
-    let (at_one, at_two) = (one.bind().await.unwrap(), two.bind().await.unwrap());
+    let one = first();
+    let two = Arc::new(Endpoint::for_replica(&key_pair(2), settings()));
+    let at_one = one.bind().await.unwrap();
+    let at_two = two.bind().await.unwrap();
     two.set_addresses(public(1), &at_one);
-    let (a, _b) = (start_on(one.clone(), 0, &members, limits()), start_on(two, 1, &members, limits()));
+    let a = start_on(one.clone(), 0, &members, limits());
+    let _b = start_on(two, 1, &members, limits());
     until(|| (Peers::load(&file).of(&public(2)) == at_two).then_some(())).await;
     assert_eq!(Peers::load(&file).of(&public(1)), at_one);
     a.stop().await;

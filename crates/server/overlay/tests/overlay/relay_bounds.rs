@@ -94,7 +94,8 @@ async fn first_packets(server: &Server, count: usize) -> BTreeMap<Vec<u8>, Vec<u
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let own = noq::Endpoint::client(([127, 0, 0, 1], 0).into()).unwrap();
     let client = QuicClient::new(own, server.client_tls.clone());
-    let (mut packets, mut buffer) = (BTreeMap::new(), [0; 2048]);
+    let mut packets = BTreeMap::new();
+    let mut buffer = [0; 2048];
     for wanted in 1..=count {
         let capture = async {
             while packets.len() < wanted {
@@ -127,7 +128,8 @@ async fn begin_handshakes(client: &mut Client, mut packets: BTreeMap<Vec<u8>, Ve
 async fn handshakes_through_one_relay_do_not_use_up_those_through_another() {
     let servers = [Server::start_plain().await, Server::start_plain().await];
     let urls = servers.each_ref().map(|server| server.url.clone());
-    let (flood, single) = (first_packets(&servers[0], 32).await, first_packets(&servers[0], 1).await);
+    let flood = first_packets(&servers[0], 32).await;
+    let single = first_packets(&servers[0], 1).await;
     let member = Endpoint::for_replica(&key_pair(1), settings().relays(&urls).unwrap());
     member.set_members(&[public(1), public(2)]);
     servers.iter().for_each(|server| server.relay.set_members(&[public(1), public(2)]));
@@ -181,7 +183,8 @@ async fn an_honest_relay_passes_on_too_few_new_senders_to_be_banned() {
     // The receiver is no member, so that no other limit applies.
     let mut receiver = server.log_in(secret(1)).await.unwrap();
     let mut voter = server.log_in(secret(2)).await.unwrap();
-    let (started, mut forwarded) = (Instant::now(), 0);
+    let started = Instant::now();
+    let mut forwarded = 0;
     let flood = async {
         for _ in 0..400 {
             let mut stranger = server.log_in(SecretKey::generate()).await.unwrap();
@@ -204,7 +207,8 @@ async fn an_honest_relay_passes_on_too_few_new_senders_to_be_banned() {
 /// Returns an endpoint without a UDP socket, so that all of its packets pass through the relay.
 async fn relayed_stranger(relay: RelayUrl) -> iroh::Endpoint {
     let mut config = RelayConfig::from(relay);
-    (config.quic, config.auth_token) = (None, Some(token()));
+    config.quic = None;
+    config.auth_token = Some(token());
     let mut probes = NetReportConfig::default();
     probes.captive_portal_check = false;
     let builder = iroh::Endpoint::builder(presets::Empty)
@@ -231,7 +235,8 @@ async fn a_relayed_stranger_downloads_and_uploads_but_holds_at_most_a_mebibyte()
     let connection = within(PATIENCE, stranger.connect(target, b"outvote/overlay/1")).await.unwrap().unwrap();
     until(|| member.path(&public(2))).await;
 
-    let (history, upload) = (vec![7; 4 << 20], vec![8; 128 << 10]);
+    let history = vec![7; 4 << 20];
+    let upload = vec![8; 128 << 10];
     let mut stream = member.open(public(2), &[]).await.unwrap();
     let buffered = stream.write(&history).await.unwrap();
     assert!(buffered <= 1 << 20, "{buffered} bytes wait for an acknowledgement");

@@ -47,12 +47,15 @@ impl Server {
         let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         let tls = Arc::new(builder.with_single_cert(vec![made.cert.der().clone()], key).unwrap());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (relay, address) = (Relay::new(CLUSTER), listener.local_addr().unwrap());
-        let (acceptor, service) = (TlsAcceptor::from(tls.clone()), TowerToHyperService::new(relay.router()));
+        let relay = Relay::new(CLUSTER);
+        let address = listener.local_addr().unwrap();
+        let acceptor = TlsAcceptor::from(tls.clone());
+        let service = TowerToHyperService::new(relay.router());
         tokio::spawn(async move {
             while let Ok((socket, _)) = listener.accept().await {
                 socket.set_nodelay(true).unwrap();
-                let (acceptor, service) = (acceptor.clone(), service.clone());
+                let acceptor = acceptor.clone();
+                let service = service.clone();
                 tokio::spawn(async move {
                     let http = hyper::server::conn::http1::Builder::new();
                     if scheme == "http" {

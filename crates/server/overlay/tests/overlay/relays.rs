@@ -13,7 +13,8 @@ use std::sync::Arc;
 
 #[tokio::test]
 async fn members_and_a_client_that_know_only_a_relay_connect() {
-    let (server, members) = (Server::start().await, two_members());
+    let server = Server::start().await;
+    let members = two_members();
     let trusting = || settings().trust(server.root.path()).unwrap();
     let urls = [server.url.clone()];
     let one = Arc::new(Endpoint::for_replica(&key_pair(1), trusting().relays(&urls).unwrap()));
@@ -21,7 +22,8 @@ async fn members_and_a_client_that_know_only_a_relay_connect() {
     let two = Arc::new(Endpoint::for_replica(&key_pair(2), trusting()));
     two.bind().await.unwrap();
     two.set_member_relays(&["junk".into(), server.url.clone()]);
-    let (mut a, mut b) = (start_on(one, 0, &members, limits()), start_on(two.clone(), 1, &members, limits()));
+    let mut a = start_on(one, 0, &members, limits());
+    let mut b = start_on(two.clone(), 1, &members, limits());
     a.until_up(1).await;
     a.sender.send(ReplicaId(1), true, Arc::from(*b"vote"));
     assert_eq!(b.frames().await.2, [b"vote"]);
@@ -36,13 +38,15 @@ async fn members_and_a_client_that_know_only_a_relay_connect() {
 
 #[tokio::test]
 async fn an_address_that_is_saved_for_two_replicas_is_not_dialled_if_there_is_a_relay() {
-    let (server, directory) = (Server::start().await, tempfile::tempdir().unwrap());
+    let server = Server::start().await;
+    let directory = tempfile::tempdir().unwrap();
     let relayed =
         || settings().trust(server.root.path()).unwrap().relays(std::slice::from_ref(&server.url)).unwrap();
     let member = Endpoint::for_replica(&key_pair(1), relayed());
     member.bind().await.unwrap();
     within(PATIENCE, member.until_settled()).await.unwrap();
-    let (other_replica, file) = (UdpSocket::bind("127.0.0.1:0").unwrap(), directory.path().join("peers"));
+    let other_replica = UdpSocket::bind("127.0.0.1:0").unwrap();
+    let file = directory.path().join("peers");
     let mut peers = Peers::default();
     [1, 2].into_iter().for_each(|seed| peers.set(public(seed), [other_replica.local_addr().unwrap()]));
     peers.merge_into(&file).unwrap();
@@ -54,7 +58,8 @@ async fn an_address_that_is_saved_for_two_replicas_is_not_dialled_if_there_is_a_
 
 #[tokio::test]
 async fn a_replica_saves_its_home_relay_and_other_writers_keep_it() {
-    let (server, directory) = (Server::start().await, tempfile::tempdir().unwrap());
+    let server = Server::start().await;
+    let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("peers");
     let relayed = settings().trust(server.root.path()).unwrap().relays(std::slice::from_ref(&server.url));
     let member = Endpoint::for_replica(&key_pair(1), relayed.unwrap().peers_file(file.clone()));

@@ -9,8 +9,8 @@ fn a_relay_is_public_or_the_url_of_a_host() {
     assert_eq!(parse_relay("public").unwrap(), "public");
     assert_eq!(parse_relay("https://Relay.example.org:443/").unwrap(), "https://relay.example.org");
     assert_eq!(parse_relay("http://[::1]:8080").unwrap(), "http://[::1]:8080");
-    let (long, key) =
-        (format!("https://{}", "a".repeat(300)), format!("https://{}", key_address(&public(1))));
+    let long = format!("https://{}", "a".repeat(300));
+    let key = format!("https://{}", key_address(&public(1)));
     let urls =
         ["ftp://a.example", "https://a.example/relay", "https://me:secret@a.example", "https://a.example?x"];
     for bad in ["", "none", "relay.example.org", &long, &key].into_iter().chain(urls) {
@@ -46,7 +46,8 @@ fn the_file_of_peers_keeps_other_entries_and_skips_invalid_ones() {
 
 #[test]
 fn a_private_address_that_two_homes_use_is_recognised_as_ambiguous() {
-    let (private, loopback) = (([192, 168, 1, 1], 4100).into(), ([127, 0, 0, 1], 4100).into());
+    let private = ([192, 168, 1, 1], 4100).into();
+    let loopback = ([127, 0, 0, 1], 4100).into();
     let mut peers = Peers::default();
     peers.set(public(1), [private, loopback]);
     peers.set(public(2), [private]);

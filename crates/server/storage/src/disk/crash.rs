@@ -97,7 +97,8 @@ impl SimDisk {
             }
         }
         self.names = self.durable_names.clone();
-        let (names, files) = (&self.names, &mut self.files);
+        let names = &self.names;
+        let files = &mut self.files;
         files.retain(|id, _| names.values().any(|used| used == id));
         self.is_stopped = false;
     }

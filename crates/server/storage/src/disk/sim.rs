@@ -109,8 +109,8 @@ impl SimDisk {
 
     /// Returns true if the byte range overlaps an unreadable sector.
     fn touches_unreadable(&self, file: &str, offset: u64, count: usize) -> bool {
-        let (first, end) =
-            (offset / SECTOR_BYTES as u64, (offset + count as u64).div_ceil(SECTOR_BYTES as u64));
+        let first = offset / SECTOR_BYTES as u64;
+        let end = (offset + count as u64).div_ceil(SECTOR_BYTES as u64);
         let range = (file.to_owned(), first)..(file.to_owned(), end.max(first));
         self.unreadable_sectors.range(range).next().is_some()
     }
@@ -337,7 +337,8 @@ impl Disk for SimDisk {
         self.begin_simple("sync", "the folder")?;
         self.name_changes.clear();
         self.durable_names = self.names.clone();
-        let (names, files) = (&self.names, &mut self.files);
+        let names = &self.names;
+        let files = &mut self.files;
         files.retain(|id, _| names.values().any(|used| used == id));
         Ok(())
     }

@@ -106,7 +106,8 @@ impl Group {
         promise: u64,
     ) {
         let (segment, start) = at;
-        let (count, first_index) = (self.count(), self.first_index);
+        let count = self.count();
+        let first_index = self.first_index;
         for (place, sector) in (0..count).zip(self.bytes[self.prefix_bytes..].chunks_exact_mut(SECTOR_BYTES))
         {
             let header = SectorHeader {

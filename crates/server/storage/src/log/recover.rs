@@ -294,7 +294,8 @@ impl Scan {
     }
 
     fn finish(mut self, segments: BTreeMap<u64, Segment>) -> ScanResult {
-        let (shown, highest) = (self.search.shown, self.search.highest);
+        let shown = self.search.shown;
+        let highest = self.search.highest;
         self.end_index = self.end_index.max(self.kept.1);
         let promises = self.search.result(self.end_index);
         // D14: lost voting state stays lost, whatever is written later.

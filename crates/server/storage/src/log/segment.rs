@@ -276,7 +276,8 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
 
     fn finish(&self, partial: Partial) -> Raw {
         let Partial { sector, offset, mut bytes } = partial;
-        let (kind, index) = (bytes[0], le_u64(&bytes, 5));
+        let kind = bytes[0];
+        let index = le_u64(&bytes, 5);
         bytes.drain(..RECORD_HEADER_BYTES);
         Raw { position: Position { index, segment: self.segment, sector, offset }, kind, payload: bytes }
     }

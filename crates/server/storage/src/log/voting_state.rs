@@ -124,7 +124,8 @@ impl VotingSearch {
         if record.len() < COUNTER_BYTES {
             return;
         }
-        let (counter, payload) = (le_u64(record, 0), &record[COUNTER_BYTES..]);
+        let counter = le_u64(record, 0);
+        let payload = &record[COUNTER_BYTES..];
         self.highest = self.highest.max(counter);
         let is_new = self.recent.last().is_none_or(|held| {
             // Keep the first of two equal copies, because it shows whether the preceding records

@@ -203,12 +203,14 @@ fn damaged(what: String) -> io::Error {
 impl<B: StorageBackend> StorageBackend for ChecksummedBlocks<B> {
     fn len(&self) -> io::Result<u64> {
         let pages = (self.inner.len()? / BLOCK as u64).saturating_sub(1);
-        let (groups, rest) = (pages / (GROUP + 1), pages % (GROUP + 1));
+        let groups = pages / (GROUP + 1);
+        let rest = pages % (GROUP + 1);
         Ok((groups * GROUP + rest.saturating_sub(1)) * BLOCK as u64)
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        let (first, skipped) = (offset / BLOCK as u64, (offset % BLOCK as u64) as usize);
+        let first = offset / BLOCK as u64;
+        let skipped = (offset % BLOCK as u64) as usize;
         let length = (skipped + out.len()).next_multiple_of(BLOCK);
         if length == out.len() {
             return self.read_blocks(first, out);
@@ -233,7 +235,8 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBlocks<B> {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        let (first, skipped) = (offset / BLOCK as u64, (offset % BLOCK as u64) as usize);
+        let first = offset / BLOCK as u64;
+        let skipped = (offset % BLOCK as u64) as usize;
         if first == 0 && skipped + data.len() <= BLOCK {
             return self.inner.write(block_offset(0)? + offset, data);
         }

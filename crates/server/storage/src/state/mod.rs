@@ -261,7 +261,8 @@ impl StateReader {
         let shared = self.shared.read().unwrap_or_else(PoisonError::into_inner);
         let transaction =
             self.guard.run("read", || Ok::<_, redb::Error>(shared.database()?.begin_read()?))?;
-        let (guard, tables) = (self.guard.clone(), Mutex::default());
+        let guard = self.guard.clone();
+        let tables = Mutex::default();
         Ok(Snapshot { transaction, guard, tables, _counted: Arc::clone(&shared.snapshots) })
     }
 }

@@ -52,7 +52,8 @@ impl Uncopied {
     fn copy_some(&mut self, source: &Snapshot, batch: &mut Batch<'_>) -> Result<(), StorageError> {
         let mut bytes = 0;
         while let Some(mut entry) = self.0.first_entry().filter(|_| bytes < STEP_BYTES) {
-            let (table, (first, last)) = (entry.key(), entry.get());
+            let table = entry.key();
+            let (first, last) = entry.get();
             let page = source.range(table, Included(first), Included(last))?;
             for (key, value) in &page.entries {
                 bytes += (key.len() + value.len()).max(ROW_BYTES_MIN);

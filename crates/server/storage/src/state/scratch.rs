@@ -67,7 +67,8 @@ struct Changes {
 fn split(offset: u64, length: usize) -> impl Iterator<Item = (u64, Range<usize>, Range<usize>)> {
     let skipped = usize::try_from(offset % PAGE_BYTES as u64).unwrap_or_default();
     (0..skipped + length).step_by(PAGE_BYTES).map(move |page| {
-        let (from, to) = (page.max(skipped), (page + PAGE_BYTES).min(skipped + length));
+        let from = page.max(skipped);
+        let to = (page + PAGE_BYTES).min(skipped + length);
         (offset - skipped as u64 + page as u64, from - page..to - page, from - skipped..to - skipped)
     })
 }
@@ -111,7 +112,8 @@ impl StorageBackend for ScratchFile {
 
     fn set_len(&self, length: u64) -> io::Result<()> {
         let mut changes = self.changes();
-        (changes.length, changes.inherited) = (length, changes.inherited.min(length));
+        changes.length = length;
+        changes.inherited = changes.inherited.min(length);
         changes.pages.retain(|start, _| *start < length);
         for (start, in_page, _) in split(length, PAGE_BYTES) {
             if let Some(page) = changes.pages.get_mut(&start) {

@@ -22,7 +22,8 @@ fn crash<S: Subject<Step: Sync>>(depth: &Depth) -> Count {
 }
 
 fn fail_all<S: Subject>(steps: usize, every: usize) -> Count {
-    let (judged, mut count) = (Judged::default(), Count::default());
+    let judged = Judged::default();
+    let mut count = Count::default();
     for workload in workloads::<S>(steps).iter().step_by(every) {
         for fault in [Fault::Device, Fault::Full] {
             fail_workload::<S>(workload, &fault, &judged, &mut count)
@@ -59,8 +60,10 @@ fn crash_states_shared_by_two_workloads_are_checked_once_and_count_for_both() {
         crash_workload::<LogSubject>(0, workload, &LOG, judged, &mut count).unwrap();
         count
     };
-    let (short, long) = ([LogStep::Group], [LogStep::Group, LogStep::Group]);
-    let (judged, alone) = (Judged::default(), tried(&long, &Judged::default()));
+    let short = [LogStep::Group];
+    let long = [LogStep::Group, LogStep::Group];
+    let judged = Judged::default();
+    let alone = tried(&long, &Judged::default());
     let first = tried(&short, &judged);
     let then = tried(&long, &judged);
     assert!(then.disks > 0 && then.disks < alone.disks, "{then:?}, alone {alone:?}");

@@ -359,7 +359,8 @@ fn a_sector_in_the_place_of_another_is_rejected() {
 #[test]
 fn an_unreadable_sector_is_damage_or_an_error_if_it_is_at_the_end() {
     let (disk, payloads) = sample();
-    let (mut opened, mut refused) = (0, 0);
+    let mut opened = 0;
+    let mut refused = 0;
     // Most disks lose eight at once.
     for (file, lost) in segments(&disk).into_iter().flat_map(|file| [(file.clone(), 1), (file, 8)]) {
         let is_last = file == *segments(&disk).last().unwrap();

@@ -81,7 +81,8 @@ fn a_misnamed_segment_is_treated_like_a_corrupt_one() {
             continue;
         }
         let content = disk.content(from).unwrap().to_vec();
-        let (mut swapped, mut rotten) = (disk.clone(), disk.clone());
+        let mut swapped = disk.clone();
+        let mut rotten = disk.clone();
         swapped.overwrite(to, &content);
         rotten.overwrite(to, &vec![0xa5; content.len()]);
         assert!(told(swapped) == told(rotten), "{from} in place of {to}");
@@ -114,7 +115,8 @@ fn stale_data_in_its_old_position_does_not_complete_a_record() {
     let lost = second_life(1, &[&[10], &[8_000]]).0.into_disk();
     let disk = second_life(2, &[&[6_000]]).0.into_disk();
     let file = disk.list().unwrap().pop().unwrap();
-    let (place, end) = (13 * SECTOR_BYTES, disk.content(&file).unwrap().len());
+    let place = 13 * SECTOR_BYTES;
+    let end = disk.content(&file).unwrap().len();
     let old = &lost.content(&file).unwrap()[place..end];
     let (entries, ..) = told(overwritten(&disk, &file, place, old));
     assert!(matches!(entries[..], [LogEntry::Damage(_)]), "{entries:?}");

@@ -82,7 +82,8 @@ fn rows_of(store: &StateStore) -> Rows {
 #[cfg_attr(windows, ignore = "needs a host with locks that allow reading an open database")]
 fn a_rewrite_erases_deleted_rows_and_keeps_the_commits_between_its_steps() {
     let mut database = Modelled::new(ROWS);
-    let (reader, before) = (database.store.reader(), database.store.disk_bytes());
+    let reader = database.store.reader();
+    let before = database.store.disk_bytes();
     assert!(database.has_secret());
     for step in 0_u32.. {
         let is_copied = database.store.poll_rewrite().unwrap();

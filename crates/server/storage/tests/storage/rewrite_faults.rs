@@ -21,7 +21,8 @@ const ROWS: u8 = 50;
 const LAST_VERSION: u8 = 3;
 
 fn commit(store: &mut StateStore, version: u8) -> Result<(), StorageError> {
-    let (keys, value): (Vec<_>, _) = ((0..ROWS).map(|key| [key]).collect(), [version; 100]);
+    let keys: Vec<_> = (0..ROWS).map(|key| [key]).collect();
+    let value = [version; 100];
     store.commit(keys.iter().map(|key| Change { table: "state", key, value: Some(&value) }))
 }
 
@@ -53,7 +54,8 @@ struct Run {
 impl Run {
     fn new(inject: Option<&str>) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let (path, log) = (directory.path().join("state.redb"), directory.path().join("calls.txt"));
+        let path = directory.path().join("state.redb");
+        let log = directory.path().join("calls.txt");
         commit(&mut StateStore::open(&path, StateOptions::default()).unwrap(), 0).unwrap();
         let mut strace = Command::new("strace");
         strace.args(["-f", "-qq", "-y", "-s", "0", "-e", "signal=none", "-e", TRACED, "-o"]).arg(&log);
@@ -137,7 +139,8 @@ fn the_copy_is_synced_before_the_rename_and_the_directory_before_the_next_write(
     }
     let run = Run::new(None);
     let rename = run.calls.iter().position(|call| call.starts_with("rename")).unwrap();
-    let (before, after) = (&run.calls[..rename], &run.calls[rename + 1..]);
+    let before = &run.calls[..rename];
+    let after = &run.calls[rename + 1..];
     let is_sync_of =
         |call: &str, path: &Path| call.contains("sync(") && call.contains(&format!("<{}>", path.display()));
     let database = run.path.canonicalize().unwrap();

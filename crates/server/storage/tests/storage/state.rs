@@ -55,7 +55,9 @@ fn a_range_is_read_in_bounded_pages() {
     let mut store = StateStore::in_memory(options()).unwrap();
     let keys: Vec<[u8; 4]> = (0..10_000_u32).map(u32::to_be_bytes).collect();
     store.commit(keys.iter().map(|key| set("numbers", key, key))).unwrap();
-    let (mut from, mut found, mut pages) = (Vec::new(), Vec::new(), 0);
+    let mut from = Vec::new();
+    let mut found = Vec::new();
+    let mut pages = 0;
     loop {
         let page = store.range("numbers", Bound::Included(&from), Bound::Unbounded).unwrap();
         assert!(page.entries.len() <= PAGE_MAX_ENTRIES);

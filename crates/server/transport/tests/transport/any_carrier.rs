@@ -41,7 +41,8 @@ async fn small_frames_arrive_many_at_a_time() {
     for _ in 0..10_000 {
         a.sender.send(ReplicaId(1), true, frame.clone());
     }
-    let (mut events, mut got) = (0, 0);
+    let mut events = 0;
+    let mut got = 0;
     while got < 10_000 {
         got += b.frames().await.2.len();
         events += 1;
@@ -113,7 +114,8 @@ async fn empty_frames_count_towards_the_receivers_limit() {
         a.sender.send(ReplicaId(1), false, empty.clone());
     }
     // Member 1's consumer digests nothing.
-    let (mut held, mut count) = (Vec::new(), 0);
+    let mut held = Vec::new();
+    let mut count = 0;
     let quiet = Duration::from_secs(1);
     while let Ok((_, _, frames, hold)) = tokio::time::timeout(quiet, b.frames()).await {
         count += frames.len();

@@ -126,7 +126,8 @@ async fn crowd(member: &Member, address: &str, refused: u64) -> Vec<TcpStream> {
 #[cfg_attr(target_os = "macos", ignore = "needs a host with several loopback addresses")]
 async fn many_silent_strangers_cannot_lock_out_a_member() {
     let few = Limits { handshakes_max: 100, handshake_timeout: Duration::from_secs(60), ..limits() };
-    let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+    let (one, at_one) = loopback();
+    let (two, at_two) = loopback();
     let members = vec![(1, at_one), (2, at_two.clone())];
     let mut b = Member::start(config(1, &members, few), &key(2), two);
     let crowd = crowd(&b, &at_two, 200).await;
@@ -153,7 +154,8 @@ async fn many_connections_from_one_members_address_cannot_lock_out_another_membe
     // None for strangers, or a client without a slot of its own would take one of those.
     let few = Limits { handshakes_max: 0, handshake_timeout: Duration::from_secs(60), ..limits() };
     let refused = 300 - few.member_handshakes_max as u64;
-    let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+    let (one, at_one) = loopback();
+    let (two, at_two) = loopback();
     // The third is where the crowd comes from.
     let members = vec![(1, at_one), (2, at_two.clone()), (3, "127.0.0.9:1".into())];
     let mut b = Member::start(config(1, &members, few), &key(2), two);
@@ -172,7 +174,8 @@ async fn many_connections_from_one_members_address_cannot_lock_out_another_membe
 async fn a_known_member_has_reserved_slots_at_its_last_source_address() {
     // So few for strangers that the crowd takes all of them.
     let few = Limits { handshakes_max: 2, handshake_timeout: Duration::from_secs(60), ..limits() };
-    let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+    let (one, at_one) = loopback();
+    let (two, at_two) = loopback();
     let elsewhere = vec![(1, "192.0.2.1:1".into()), (2, "192.0.2.2:1".into())];
     let mut b = Member::start(config(1, &elsewhere, few), &key(2), two);
     let members = vec![(1, at_one), (2, at_two.clone())];

@@ -12,7 +12,8 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
 async fn stream_of(frames: &[Vec<u8>]) -> Vec<u8> {
-    let (mut bytes, mut scratch) = (Vec::new(), Vec::new());
+    let mut bytes = Vec::new();
+    let mut scratch = Vec::new();
     write_frames(&mut bytes, frames, &mut scratch, Duration::from_secs(60)).await.unwrap();
     bytes
 }
@@ -24,7 +25,8 @@ async fn frames_survive_being_split_at_any_byte() {
         [0usize, 1, 3, 4, 5, 200, 70_000, 0, 7].iter().map(|size| vec![3; *size]).collect();
     let bytes = stream_of(&frames).await;
     for step in [1, 2, 3, 5, 64, 4096, 65_536, bytes.len()] {
-        let (mut buffer, mut got) = (FrameBuffer::new(100_000), Vec::new());
+        let mut buffer = FrameBuffer::new(100_000);
+        let mut got = Vec::new();
         for piece in bytes.chunks(step) {
             buffer.extend(piece);
             while let Some(frame) = buffer.next_frame().unwrap() {
@@ -48,7 +50,8 @@ async fn long_frames_arrive_intact_however_they_are_read() {
             let sent = bytes[..bytes.len() - missing].to_vec();
             let (mut theirs, mut ours) = tokio::io::duplex(piece);
             let sending = tokio::spawn(async move { theirs.write_all(&sent).await.unwrap() });
-            let (mut buffer, mut got) = (FrameBuffer::new(300_000), Vec::new());
+            let mut buffer = FrameBuffer::new(300_000);
+            let mut got = Vec::new();
             let end = loop {
                 match buffer.read_frames(&mut ours, &mut got).await {
                     Ok(true) => {}
@@ -97,7 +100,8 @@ impl AsyncWrite for Writes {
 // Each write is a record and a system call, and wakes the other end.
 #[tokio::test]
 async fn the_length_of_a_long_frame_is_written_together_with_its_first_bytes() {
-    let (mut writes, stall) = (Writes::default(), Duration::from_secs(60));
+    let mut writes = Writes::default();
+    let stall = Duration::from_secs(60);
     let frames = [vec![1; 1_000], vec![2; 100_000], vec![3; 10]];
     write_frames(&mut writes, &frames, &mut Vec::new(), stall).await.unwrap();
     let rest = 4 + 1_000 + 4 + 100_000 - WRITE_BATCH_BYTES;
@@ -112,10 +116,12 @@ async fn a_long_frame_may_be_slow_as_long_as_it_makes_progress() {
     const PIECES: usize = 12;
     let (mut ours, mut theirs) = tokio::io::duplex(WRITE_BATCH_BYTES);
     let writing = tokio::spawn(async move {
-        let (frame, stall) = (vec![1; PIECES * WRITE_BATCH_BYTES], Duration::from_secs(1));
+        let frame = vec![1; PIECES * WRITE_BATCH_BYTES];
+        let stall = Duration::from_secs(1);
         write_frames(&mut ours, &[frame], &mut Vec::new(), stall).await.unwrap();
         // Nobody reads any more.
-        let (frame, stall) = (vec![1; 2 * WRITE_BATCH_BYTES], Duration::from_millis(50));
+        let frame = vec![1; 2 * WRITE_BATCH_BYTES];
+        let stall = Duration::from_millis(50);
         write_frames(&mut ours, &[frame], &mut Vec::new(), stall).await
     });
     let mut piece = vec![0; WRITE_BATCH_BYTES];
@@ -143,7 +149,9 @@ async fn a_length_above_the_limit_is_rejected_before_the_payload_arrives() {
 async fn a_stream_that_ends_inside_a_frame_is_an_error_and_between_frames_is_not() {
     let bytes = stream_of(&[vec![1; 10], vec![2; 10]]).await;
     for (cut, whole) in [(bytes.len(), true), (bytes.len() - 1, false), (14, true), (16, false)] {
-        let (mut buffer, mut reader, mut frames) = (FrameBuffer::new(100), &bytes[..cut], Vec::new());
+        let mut buffer = FrameBuffer::new(100);
+        let mut reader = &bytes[..cut];
+        let mut frames = Vec::new();
         assert!(buffer.read_frames(&mut reader, &mut frames).await.unwrap());
         assert_eq!(frames.len(), (cut) / 14);
         assert_eq!(buffer.read_frames(&mut reader, &mut frames).await.is_ok_and(|more| !more), whole);

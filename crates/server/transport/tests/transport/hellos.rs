@@ -88,7 +88,8 @@ async fn an_invalid_greeting_response_is_an_error_and_only_one_side_of_a_pair_di
         assert!(greet(&mut near, Class::Bulk, &cluster()).await.is_err(), "{bytes:?}");
     }
     let (mut near, mut far) = duplex(1024);
-    let (ours, ours_again) = (cluster(), cluster());
+    let ours = cluster();
+    let ours_again = cluster();
     let (said, heard) =
         tokio::join!(answer(&mut far, &ours, false), greet(&mut near, Class::Bulk, &ours_again));
     assert_eq!(

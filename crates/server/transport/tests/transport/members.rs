@@ -38,7 +38,8 @@ async fn either_side_can_replace_the_connections_to_a_silent_peer() {
 #[tokio::test]
 async fn a_member_of_another_cluster_is_rejected_and_both_sides_report_the_difference() {
     for parts in [&["genesis_salt"][..], &["mode"], &["demo", "checkpoint_interval"], &["member"], &[]] {
-        let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+        let (one, at_one) = loopback();
+        let (two, at_two) = loopback();
         let members = vec![(1, at_one), (2, at_two)];
         let mut other = config(0, &members, limits());
         other.cluster.cluster = Digest::of(b"another");
@@ -69,7 +70,8 @@ async fn a_member_of_another_cluster_is_rejected_and_both_sides_report_the_diffe
 // Faults: F-N17
 #[tokio::test]
 async fn an_unknown_key_is_rejected_and_reported() {
-    let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+    let (one, at_one) = loopback();
+    let (two, at_two) = loopback();
     let members = vec![(1, at_one.clone()), (2, at_two.clone())];
     // It believes to be member 0, with a key that member 1 does not know.
     let strange = vec![(9, at_one), (2, at_two)];
@@ -88,7 +90,8 @@ async fn an_unknown_key_is_rejected_and_reported() {
 // Faults: F-N17
 #[tokio::test]
 async fn a_wrong_server_key_is_refused_and_both_keys_are_named() {
-    let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+    let (one, at_one) = loopback();
+    let (two, at_two) = loopback();
     let expected = vec![(1, at_one.clone()), (8, at_two.clone())];
     let actual = vec![(1, at_one), (2, at_two)];
     let a = Member::start(config(0, &expected, limits()), &key(1), one);
@@ -141,7 +144,8 @@ async fn slicer(listener: TcpListener, to: String, flip_after: Option<usize>) {
 #[tokio::test]
 async fn one_byte_writes_and_flipped_bits_do_no_lasting_harm() {
     for flip_after in [None, Some(100), Some(4000)] {
-        let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+        let (one, at_one) = loopback();
+        let (two, at_two) = loopback();
         let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let at_proxy = proxy.local_addr().unwrap().to_string();
         let proxy = tokio::spawn(slicer(proxy, at_two.clone(), flip_after));
@@ -167,7 +171,8 @@ async fn one_byte_writes_and_flipped_bits_do_no_lasting_harm() {
 #[tokio::test]
 async fn a_storm_of_knocks_causes_no_storm_of_dials() {
     let pause = Duration::from_millis(200);
-    let ((one, at_one), dialled) = (loopback(), TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let (one, at_one) = loopback();
+    let dialled = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let members = vec![(1, at_one), (2, dialled.local_addr().unwrap().to_string())];
     let begun = Instant::now();
     let _a = Member::start(config(0, &members, Limits { backoff_min: pause, ..limits() }), &key(1), one);

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 // Faults: F-X14
 #[test]
 fn a_rejection_reason_is_counted_each_time_and_logged_once_in_ten_minutes() {
-    let (refusals, start) = (FailureLog::default(), Instant::now());
+    let refusals = FailureLog::default();
+    let start = Instant::now();
     let said = |seconds: u64, why: &str| refusals.count(start + Duration::from_secs(seconds), &why.into());
     assert!(said(0, "a"));
     assert!((0..100).all(|second| !said(second, "a")));
@@ -21,7 +22,8 @@ fn a_rejection_reason_is_counted_each_time_and_logged_once_in_ten_minutes() {
 // Faults: F-X14
 #[test]
 fn invented_rejection_reasons_cannot_flood_the_log() {
-    let (refusals, start) = (FailureLog::default(), Instant::now());
+    let refusals = FailureLog::default();
+    let start = Instant::now();
     let said = (0..10_000).filter(|number| refusals.count(start, &format!("key {number}").into())).count();
     assert_eq!((said, refusals.so_far().0), (64, 10_000));
     // What a member is refused for is said nevertheless, a few things of each.

@@ -28,8 +28,8 @@ async fn recorder(listener: TcpListener, to: String, recorded: Recorded) {
         let to = to.clone();
         tokio::spawn(async move {
             let onward = TcpStream::connect(&to).await.unwrap();
-            let ((mut from_reader, mut from_writer), (mut to_reader, mut to_writer)) =
-                (from.into_split(), onward.into_split());
+            let (mut from_reader, mut from_writer) = from.into_split();
+            let (mut to_reader, mut to_writer) = onward.into_split();
             let there = async {
                 let mut piece = vec![0; 16 * 1024];
                 while let Ok(count) = from_reader.read(&mut piece).await {
@@ -83,7 +83,8 @@ async fn play_back(member: &Member, recorded: &Recorded, at: &str) {
 // Faults: F-N16
 #[tokio::test]
 async fn a_members_recorded_connections_cannot_be_replayed() {
-    let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+    let (one, at_one) = loopback();
+    let (two, at_two) = loopback();
     let (at_recorder, recorded, task) = recording(&at_two).await;
     let mut a = Member::start(config(0, &[(1, at_one.clone()), (2, at_recorder)], limits()), &key(1), one);
     let mut b = Member::start(config(1, &[(1, at_one), (2, at_two.clone())], limits()), &key(2), two);

@@ -108,7 +108,8 @@ impl End {
     async fn meets(&self, other: &Self) -> (ExchangeOutcome, ExchangeOutcome) {
         let (mut near, mut far) = duplex(1024);
         let cluster = cluster();
-        let (key, other_key) = (self.key.public_key(), other.key.public_key());
+        let key = self.key.public_key();
+        let other_key = other.key.public_key();
         let one = InstanceExchange {
             key: &self.key,
             cluster: &cluster,
@@ -133,7 +134,9 @@ const FINE: ExchangeOutcome = ExchangeOutcome::Fine { is_new: true, has_proven: 
 // Faults: F-O02
 #[tokio::test]
 async fn the_older_process_proves_that_it_is_alive_and_the_younger_one_gets_the_proof() {
-    let (peer, older, younger) = (End::new(1, 1), End::new(2, 10), End::new(2, 20));
+    let peer = End::new(1, 1);
+    let older = End::new(2, 10);
+    let younger = End::new(2, 20);
     assert_eq!(peer.meets(&older).await, (FINE, FINE));
     // A later process may have replaced one that has exited.
     assert_eq!(peer.meets(&younger).await, (FINE, FINE));
@@ -153,7 +156,9 @@ async fn the_older_process_proves_that_it_is_alive_and_the_younger_one_gets_the_
 
 #[tokio::test]
 async fn a_clock_set_back_before_a_restart_causes_no_false_duplicate() {
-    let (peer, before, after) = (End::new(1, 1), End::new(2, 20), End::new(2, 10));
+    let peer = End::new(1, 1);
+    let before = End::new(2, 20);
+    let after = End::new(2, 10);
     assert_eq!(peer.meets(&before).await, (FINE, FINE));
     // It takes itself for the elder of the two, and says that it lives; the one that has ended is
     // never shown that.
@@ -170,8 +175,11 @@ async fn a_clock_set_back_before_a_restart_causes_no_false_duplicate() {
 // Faults: F-O02
 #[tokio::test]
 async fn only_the_holder_of_the_key_can_make_a_process_exit() {
-    let (older, younger, cluster) = (instance(10), instance(20), cluster().cluster);
-    let (own, liar) = (End::new(2, 20).key, End::new(1, 1).key);
+    let older = instance(10);
+    let younger = instance(20);
+    let cluster = cluster().cluster;
+    let own = End::new(2, 20).key;
+    let liar = End::new(1, 1).key;
     let proof = DuplicateProof::sign(&own, &cluster, older, younger);
     assert!(proof.holds(&own.public_key(), &cluster));
     assert!(
@@ -188,11 +196,13 @@ async fn only_the_holder_of_the_key_can_make_a_process_exit() {
         "not the elder"
     );
     // A member that shows anything else than that is not believed, and nothing comes of it.
-    let (peer, victim) = (End::new(1, 1), End::new(2, 20));
+    let peer = End::new(1, 1);
+    let victim = End::new(2, 20);
     let made_up = DuplicateProof { older, younger, signature: Signature([7; 64]) };
     peer.other.lock().unwrap().keep(made_up);
     let (mut near, mut far) = duplex(1024);
-    let (peer_key, own_key) = (peer.key.public_key(), victim.key.public_key());
+    let peer_key = peer.key.public_key();
+    let own_key = victim.key.public_key();
     let cluster = crate::common::cluster();
     let lie = InstanceExchange {
         key: &peer.key,

@@ -95,7 +95,8 @@ pub fn stdout_at(path: &Path) -> Option<File> {
     #[cfg(unix)]
     {
         let stdout = File::from(std::os::fd::AsFd::as_fd(&io::stdout()).try_clone_to_owned().ok()?);
-        let (own, named) = (stdout.metadata().ok()?, path.metadata().ok()?);
+        let own = stdout.metadata().ok()?;
+        let named = path.metadata().ok()?;
         let is_same = is_named || (own.dev(), own.ino()) == (named.dev(), named.ino());
         (is_same && !own.file_type().is_char_device()).then_some(stdout)
     }

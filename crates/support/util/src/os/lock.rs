@@ -215,7 +215,8 @@ mod tests {
     fn a_lock_and_the_lock_of_an_earlier_release_exclude_each_other() {
         let (_dir, paths) = directory_with_file();
         for path in &paths {
-            let (released, lock) = (File::open(path).unwrap(), Lock::for_path(path).unwrap());
+            let released = File::open(path).unwrap();
+            let lock = Lock::for_path(path).unwrap();
             released.lock().unwrap();
             assert!(is_refused(lock.try_lock()));
             released.unlock().unwrap();

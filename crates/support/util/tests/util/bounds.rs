@@ -54,7 +54,8 @@ fn a_paused_sender_gets_no_turn_and_loses_no_items() {
 fn an_item_that_is_put_back_keeps_its_position() {
     let mut queue = FairQueue::default();
     (1..=3).for_each(|number| queue.push(GREEDY, number));
-    let (first, second) = (queue.pop().unwrap().1, queue.pop().unwrap().1);
+    let first = queue.pop().unwrap().1;
+    let second = queue.pop().unwrap().1;
     for begun in [second, first] {
         queue.put_back(GREEDY, begun, |other| *other < begun);
     }
@@ -104,11 +105,13 @@ fn the_largest_holder_is_evicted_unless_the_newcomer_would_hold_as_much() {
 // P8, B3
 #[test]
 fn a_burst_is_not_delayed_and_the_wait_on_a_shared_bucket_is_bounded() {
-    let (now, burst) = (Instant::now(), Duration::from_millis(250));
+    let now = Instant::now();
+    let burst = Duration::from_millis(250);
     let mut bucket = TokenBucket::new(100, burst, now);
     assert_eq!(bucket.charge(now, 25), None);
     assert_eq!(bucket.charge(now, 5_000), Some(Duration::from_secs(50)));
-    let (mut shared, longest) = (TokenBucket::new(100, burst, now), Duration::from_secs(10));
+    let mut shared = TokenBucket::new(100, burst, now);
+    let longest = Duration::from_secs(10);
     assert!((0..1_000).all(|_| shared.charge_shared(now, 100, longest) <= Some(longest)));
     assert_eq!(shared.charge_shared(now, 1, longest), Some(longest));
     assert_eq!(shared.charge_shared(now, 0, longest), None, "whoever brings nothing waits for nobody");

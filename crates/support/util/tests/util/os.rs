@@ -8,7 +8,8 @@ use std::path::Path;
 
 #[test]
 fn a_read_at_an_offset_sees_gaps_as_zeros_and_stops_at_the_end() {
-    let (file, mut bytes) = (tempfile::tempfile().unwrap(), [9; 5]);
+    let file = tempfile::tempfile().unwrap();
+    let mut bytes = [9; 5];
     file.write_all_at(b"ab", 3).unwrap();
     assert_eq!(file.read_up_to_at(&mut bytes, 1).unwrap(), 4);
     assert_eq!(&bytes, b"\0\0ab\x09");
@@ -31,7 +32,8 @@ fn a_finished_file_is_unlocked_even_if_a_child_process_has_inherited_its_draft()
 #[test]
 fn a_draft_replaces_a_leftover_but_not_another_writers_draft() {
     let dir = tempfile::tempdir().unwrap();
-    let (path, leftover) = (dir.path().join("a"), dir.path().join(format!("a{DRAFT_ENDING}")));
+    let path = dir.path().join("a");
+    let leftover = dir.path().join(format!("a{DRAFT_ENDING}"));
     fs::write(&leftover, "left by a crash").unwrap();
     let [first, second] = [(); 2].map(|()| Draft::begin(&path, 0o600).unwrap());
     assert!(first.place() == leftover && second.place() != leftover);

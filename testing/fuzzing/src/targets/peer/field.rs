@@ -181,9 +181,12 @@ pub(super) fn change_field(message: &mut Message, script: &mut Script, received:
             _ => {
                 // Keep the lie consistent by voting for the changed header.
                 header(&mut propose.header.body, script, received);
-                let (rank, id) = (propose.header.body.rank(), propose.header.body.id());
+                let rank = propose.header.body.rank();
+                let id = propose.header.body.id();
                 let vote = &mut propose.prepare.body;
-                (vote.view, vote.sequence, vote.id) = (rank.view, rank.sequence, id);
+                vote.view = rank.view;
+                vote.sequence = rank.sequence;
+                vote.id = id;
             }
         },
         Message::Prepare(prepare) => match script.next() % 2 {

@@ -102,7 +102,8 @@ impl Liar for ScriptedLiar {
             }
             9 => {
                 // Equivocate: some peers get the original, and the rest get the replacement.
-                let (other, mask) = (self.other(context, &message), self.script.next());
+                let other = self.other(context, &message);
+                let mask = self.script.next();
                 send_each(context.others(), out, |peer| {
                     Some(if mask >> (peer.0 % 8) & 1 == 1 { other.clone() } else { message.clone() })
                 });

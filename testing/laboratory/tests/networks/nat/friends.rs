@@ -78,7 +78,8 @@ impl Friends {
 
     /// Runs the first host's command, and then the others' with its token, until all are members.
     pub(super) fn meet(&mut self, commands: &[(&'static str, String)], codes: &[String]) {
-        let (expect, mut token) = (format!("--expect {} --output json", codes.join(",")), String::new());
+        let expect = format!("--expect {} --output json", codes.join(","));
+        let mut token = String::new();
         for (name, command) in commands {
             self.internet.run(name, ": >.background-output");
             self.start(name, &format!("{command} {expect} {token}"));
@@ -154,7 +155,9 @@ impl Friends {
 
     /// Waits until the cluster acknowledges messages that both writers send from now on.
     pub(super) fn until_messages_commit(&mut self) {
-        let (start, start_us, before) = (Instant::now(), now_us(), self.lines(ACKNOWLEDGED_COMMANDS).len());
+        let start = Instant::now();
+        let start_us = now_us();
+        let before = self.lines(ACKNOWLEDGED_COMMANDS).len();
         timed("messages commit", || {
             self.internet.run(WRITER, "kill -0 $load || ! cat load.log");
             let sent_us: u128 = self.lines(ACKNOWLEDGED).last()?.split_once(' ')?.0.parse().ok()?;

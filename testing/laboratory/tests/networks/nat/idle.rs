@@ -25,7 +25,8 @@ fn daily_traffic_of_idle_machines_with_two_relays() {
             line.split_whitespace().step_by(8).map(|bytes| bytes.parse::<u64>().unwrap()).sum::<u64>()
         })
     };
-    let (before, after) = (bytes_after(SETTLE_SECONDS), bytes_after(MEASURED_SECONDS));
+    let before = bytes_after(SETTLE_SECONDS);
+    let after = bytes_after(MEASURED_SECONDS);
     let daily = [0, 1, 2, 3].map(|at| (after[at] - before[at]) * 86_400 / MEASURED_SECONDS / 1_000_000);
     show(&format!("MB per day of {NAMES:?}: {daily:?}"));
     friends.until_paths("direct", &ALL_PAIRS);

@@ -104,7 +104,8 @@ impl Internet {
 
     /// Adds a public host called `NAME.example.org`, with an address of each IP version.
     pub(super) fn add_server(&mut self, name: &str) {
-        let (v4, v6) = (self.add_host(name, INTERNET), self.add_ipv6(name));
+        let v4 = self.add_host(name, INTERNET);
+        let v6 = self.add_ipv6(name);
         self.run(INTERNET, &format!("printf '%s {name}.example.org\\n' {v4} {v6} >> names"));
         self.restart_name_server();
     }
@@ -156,7 +157,9 @@ impl Internet {
     /// pass through two tap devices with VDE's `wirefilter` between them.
     pub(super) fn delay(&mut self, name: &str, milliseconds: u32) {
         let cable = self.cable_of[name].clone();
-        let (bridge, near, far) = (format!("{cable}bridge"), format!("{cable}near"), format!("{cable}far"));
+        let bridge = format!("{cable}bridge");
+        let near = format!("{cable}near");
+        let far = format!("{cable}far");
         self.run(
             INTERNET,
             &format!(
@@ -252,8 +255,11 @@ impl Internet {
         self.cables += 1;
         let segment = self.segments.get_mut(router).unwrap();
         segment.hosts += 1;
-        let (prefix, number, cable) = (segment.prefix, segment.hosts, format!("cable{}", self.cables));
-        let (host, router_process) = (self.host(name).process_id(), self.host(router).process_id());
+        let prefix = segment.prefix;
+        let number = segment.hosts;
+        let cable = format!("cable{}", self.cables);
+        let host = self.host(name).process_id();
+        let router_process = self.host(router).process_id();
         // The hosts cannot see each other's processes, so the cable is laid from outside.
         let ends = format!("link add {cable} netns {router_process} type veth peer name eth0 netns {host}");
         let mut ip = std::process::Command::new("nsenter");

@@ -16,8 +16,8 @@ pub(super) async fn equivocate() {
     let home = home_of(FOUNDER);
     let config = Settings::load(&home.config()).unwrap();
     let endpoint = Endpoint::start(&home, &config).await.unwrap();
-    let (keys, file) =
-        (home.keys().unwrap(), outvote_node::load_committee(&home.present_committee()).unwrap());
+    let keys = home.keys().unwrap();
+    let file = outvote_node::load_committee(&home.present_committee()).unwrap();
     let committee = &file.committee;
     let index = committee.members.iter().position(|member| member.link_key == keys.link.public_key());
     let me = ReplicaId(index.unwrap().try_into().unwrap());

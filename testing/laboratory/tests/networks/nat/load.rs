@@ -69,12 +69,15 @@ async fn post(user: &Client, text: String) {
 /// oldest pending request. The client would queue a message beyond that window, and refuse it at
 /// the next timeout. A message therefore counts as in flight until all earlier ones have finished.
 pub(super) async fn steady() {
-    let (user, file) = (&users("ada", 1).await[0], &File::create(ACKNOWLEDGED).unwrap());
+    let user = &users("ada", 1).await[0];
+    let file = &File::create(ACKNOWLEDGED).unwrap();
     let schedule = loops::open(1, STEADY_WRITES_PER_SECOND, |_| Path::new(STOP).exists()).unwrap().remove(0);
-    let (mut number, mut last_finished) = (0, None);
+    let mut number = 0;
+    let mut last_finished = None;
     let write = |_| {
         number += 1;
-        let (text, mut file) = (format!("{} {number}", now_us()), file);
+        let text = format!("{} {number}", now_us());
+        let mut file = file;
         let (finish, finished) = oneshot::channel();
         let previous_finished = last_finished.replace(finished);
         async move {
@@ -100,7 +103,8 @@ pub(super) async fn long_history() {
 /// Measures a lone writer's latency, and then the throughput of many writers.
 pub(super) async fn benchmark() {
     let users = users("cy", BENCHMARK_WRITERS).await;
-    let (latency, count) = (closed_loop(&users[..1]).await.latency(), closed_loop(&users).await.count());
+    let latency = closed_loop(&users[..1]).await.latency();
+    let count = closed_loop(&users).await.count();
     let figures = format!(
         "a lone writer waits {:.1} ms (median; p99 {:.1} ms), and {BENCHMARK_WRITERS} writers commit {} messages per second",
         latency.p50,
@@ -117,7 +121,8 @@ async fn closed_loop(users: &[Client]) -> Arc<Recorder> {
     let writers = users.iter().cloned().map(|user| {
         let recorder = Arc::clone(&recorder);
         async move {
-            let (user, recorder) = (&user, &recorder);
+            let user = &user;
+            let recorder = &recorder;
             let write = |started| async move {
                 post(user, "x".repeat(BENCHMARK_MESSAGE_BYTES)).await;
                 recorder.committed(0, started, Instant::now(), 1);

@@ -48,7 +48,8 @@ pub(super) fn back_up_under_load(friends: &mut Friends) {
 
 /// Leaves room for the next backup's blocks, but not for its new file.
 fn fill_the_backup_disk(friends: &mut Friends) {
-    let (before, list) = (verify(friends), "find disk/outvote -type f | sort");
+    let before = verify(friends);
+    let list = "find disk/outvote -type f | sort";
     let files = friends.internet.run(WRITER, list);
     friends.internet.run(WRITER, "! cat /dev/zero >disk/photos\ntruncate -s -1M disk/photos");
     let error = friends.internet.run(WRITER, &format!("! outvote {}", operating("backup")));
@@ -61,7 +62,8 @@ fn fill_the_backup_disk(friends: &mut Friends) {
 fn join(friends: &mut Friends, option: &str) {
     let created = friends.json(WRITER, "chat invite lobby").unwrap();
     let invitation = format!("'{}'", created["link"].as_str().unwrap());
-    let (command, relays) = (members("guest").replace("LINK", &invitation), relay_options(friends));
+    let command = members("guest").replace("LINK", &invitation);
+    let relays = relay_options(friends);
     friends.internet.run(GUEST, &format!("outvote {command} {option} {relays}"));
 }
 

@@ -19,7 +19,8 @@ pub(super) enum Role {
 impl Role {
     /// Returns the shell command that plays this role for the current test.
     pub(super) fn command(self) -> String {
-        let (program, test) = (std::env::current_exe().unwrap(), std::thread::current());
+        let program = std::env::current_exe().unwrap();
+        let test = std::thread::current();
         let test = test.name().unwrap();
         format!("{VARIABLE}={self:?} '{}' --exact {test} --include-ignored --nocapture", program.display())
     }

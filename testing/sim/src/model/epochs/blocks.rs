@@ -51,7 +51,8 @@ pub(super) struct Tree {
 impl Tree {
     pub(super) fn new(epoch: &Epoch, (is_first, is_last): (bool, bool), mutant: Option<Mutant>) -> Self {
         let base = Block { view: 0, place: 0, parent: 0, load: Load::Nothing, chain: 1 };
-        let (of_view, has_requests) = (vec![0; epoch.views.into()], epoch.has_requests);
+        let of_view = vec![0; epoch.views.into()];
+        let has_requests = epoch.has_requests;
         let mut tree = Self {
             blocks: vec![base],
             changes: 0,
@@ -110,7 +111,8 @@ impl Tree {
 
     fn add(&mut self, view: u8, parent: usize, load: Load) {
         assert!(self.blocks.len() < 64, "an epoch of this setup has too many blocks");
-        let (bit, below) = (1 << self.blocks.len(), self.blocks[parent]);
+        let bit = 1 << self.blocks.len();
+        let below = self.blocks[parent];
         self.blocks.push(Block { view, place: below.place + 1, parent, load, chain: below.chain | bit });
         self.of_view[usize::from(view)] |= bit;
         match load {

@@ -29,7 +29,8 @@ impl World {
 
     fn is_safe(&self, state: &State, epoch: usize) -> Result<(), Failure> {
         let tree = &self.committees[epoch].tree;
-        let (final_blocks, decided) = (self.final_blocks(state, epoch), self.decided(state, epoch));
+        let final_blocks = self.final_blocks(state, epoch);
+        let decided = self.decided(state, epoch);
         // Block numbers increase with view and height, so the last block's chain must hold all
         // others.
         let chain = each(decided).last().map_or(0, |last| tree.blocks[last].chain);

@@ -28,9 +28,12 @@ pub struct SearchResult {
 /// Panics if the setup has more than three epochs, five honest machines, four views or 63 blocks
 /// per epoch.
 pub fn search(setup: Setup, mutant: Option<Mutant>) -> Result<SearchResult, QuorumError> {
-    let (world, mixer) = (World::new(setup, mutant)?, BuildHasherDefault::<FastHasher>::default());
+    let world = World::new(setup, mutant)?;
+    let mixer = BuildHasherDefault::<FastHasher>::default();
     let mut seen = HashSet::with_hasher(mixer.clone());
-    let (mut open, mut states_at_the_end, mut failure) = (vec![State::default()], 0, None);
+    let mut open = vec![State::default()];
+    let mut states_at_the_end = 0;
+    let mut failure = None;
     while let Some(state) = open.pop().filter(|_| failure.is_none()) {
         failure = world.check_invariants(&state).err();
         states_at_the_end += usize::from(world.decided(&state, world.last()) != 0);
@@ -53,10 +56,11 @@ impl World {
         }
         // Only the locks and decisions of a finished epoch matter, and only the locks of a finished
         // view.
-        let (now, view) =
-            (usize::from(state.epoch), usize::from(state.records[usize::from(state.epoch)].view));
+        let now = usize::from(state.epoch);
+        let view = usize::from(state.records[usize::from(state.epoch)].view);
         for record in &mut state.records[..now] {
-            (record.certified, record.view) = (0, 0);
+            record.certified = 0;
+            record.view = 0;
         }
         for machine in &mut state.machines {
             for part in &mut machine.parts[..now] {

@@ -29,11 +29,16 @@ pub(super) struct Part {
 impl Part {
     /// Resets to an initial voting state. Votes that were already sent remain.
     pub(super) const fn forget(&mut self) {
-        (self.view, self.tip, self.lock, self.sits_out) = (0, 0, 0, 0);
+        self.view = 0;
+        self.tip = 0;
+        self.lock = 0;
+        self.sits_out = 0;
     }
 
     pub(super) fn next_view(&mut self) {
-        (self.view, self.tip, self.sits_out) = (self.view + 1, 0, 0);
+        self.view = self.view + 1;
+        self.tip = 0;
+        self.sits_out = 0;
         let shown = &mut self.shown[usize::from(self.view)];
         *shown = Some(shown.map_or(self.lock, |earlier| earlier.min(self.lock)));
     }
@@ -126,7 +131,8 @@ impl World {
                 _ => sizes.quorum(),
             };
             let ends = (committees.is_empty(), committees.len() + 1 == setup.epochs.len());
-            let (liars, tree) = (epoch.liars, Tree::new(epoch, ends, mutant));
+            let liars = epoch.liars;
+            let tree = Tree::new(epoch, ends, mutant);
             committees.push(Committee { members, liars, sizes, needed: needed - liars, tree });
         }
         Ok(Self { setup, mutant, committees })

@@ -17,7 +17,8 @@ impl World {
     }
 
     fn in_epoch(&self, state: &State, epoch: usize, next: &mut impl FnMut(State)) {
-        let (committee, views) = (&self.committees[epoch], self.setup.epochs[epoch].views);
+        let committee = &self.committees[epoch];
+        let views = self.setup.epochs[epoch].views;
         let votes_here = |member: &&usize| {
             let machine = &state.machines[**member];
             let beyond = usize::from(self.has(Mutant::VoteInOldEpoch));
@@ -46,7 +47,8 @@ impl World {
 
     /// Rolls a member that has voted back to a disk that knows nothing of this epoch.
     fn enter_again(&self, state: &State, member: usize, epoch: usize) -> Option<State> {
-        let (mut after, own) = (*state, state.machines[member].parts[epoch]);
+        let mut after = *state;
+        let own = state.machines[member].parts[epoch];
         let is_copy = state.copies < self.setup.copies && self.is_forgotten(state, member, epoch);
         if epoch == 0
             || own.prepared | own.committed == 0
@@ -56,7 +58,8 @@ impl World {
         }
         let machine = &mut after.machines[member];
         if is_copy {
-            (after.copies, machine.disk) = (state.copies + 1, Disk::Copy);
+            after.copies = state.copies + 1;
+            machine.disk = Disk::Copy;
         }
         machine.parts[epoch].forget();
         // It may have come back in any earlier view, and shown a lower lock since.
@@ -66,7 +69,8 @@ impl World {
 
     /// H16: whether `q - 1` others let an old copy in, and none shows it what it has signed.
     fn is_forgotten(&self, state: &State, member: usize, epoch: usize) -> bool {
-        let (committee, own) = (&self.committees[epoch], state.machines[member].parts[epoch]);
+        let committee = &self.committees[epoch];
+        let own = state.machines[member].parts[epoch];
         let others =
             committee.members.iter().filter(|other| **other != member).map(|other| &state.machines[*other]);
         // At least those peers remember it that have sent COMMIT for the same block.
@@ -111,7 +115,9 @@ impl World {
         if state.wipes == self.setup.wipes || !machine.is_there() {
             return None;
         }
-        (after.wipes, machine.disk, machine.epoch) = (state.wipes + 1, Disk::Lost, 0);
+        after.wipes = state.wipes + 1;
+        machine.disk = Disk::Lost;
+        machine.epoch = 0;
         machine.parts.iter_mut().for_each(Part::forget);
         Some(after)
     }

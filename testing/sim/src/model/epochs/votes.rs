@@ -27,8 +27,10 @@ impl World {
 
     /// What a member may do in its view: PREPARE, COMMIT, or restart.
     pub(super) fn vote(&self, state: &State, member: usize, epoch: usize, next: &mut impl FnMut(State)) {
-        let (own, committee) = (state.machines[member].parts[epoch], &self.committees[epoch]);
-        let (tree, is_one_round) = (&committee.tree, committee.sizes.prepares_alone());
+        let own = state.machines[member].parts[epoch];
+        let committee = &self.committees[epoch];
+        let tree = &committee.tree;
+        let is_one_round = committee.sizes.prepares_alone();
         let mut becomes = |part: Part| {
             let mut after = *state;
             after.machines[member].parts[epoch] = part;
@@ -40,9 +42,12 @@ impl World {
             Part { tip: 0, .. } => 0,
             Part { tip, .. } => 1 << tip,
         };
-        let (here, certified) = (tree.of_view[usize::from(own.view)], self.certified(state, epoch));
+        let here = tree.of_view[usize::from(own.view)];
+        let certified = self.certified(state, epoch);
         for number in each(here) {
-            let (block, bit, number) = (tree.blocks[number], 1 << number, number as u8);
+            let block = tree.blocks[number];
+            let bit = 1 << number;
+            let number = number as u8;
             let held = tree.blocks[usize::from(own.lock)].chain | own.prepared | 1 << block.parent;
             let sees_change = self.has(Mutant::VoteAboveUnknown) && tree.changes & block.chain & held != 0;
             // N6, N10, V20, V21: on the last prepared block, or on the base of a NEWVIEW.
@@ -103,7 +108,8 @@ impl World {
         record.proven = self.proven(state, epoch);
         if self.setup.copies == 0 || epoch == 0 {
             for part in after.machines.iter_mut().map(|machine| &mut machine.parts[epoch]) {
-                (part.prepared, part.committed) = (0, 0);
+                part.prepared = 0;
+                part.committed = 0;
             }
         }
         after

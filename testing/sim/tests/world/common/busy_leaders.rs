@@ -7,9 +7,12 @@ use outvote_sim::{Fault, Plan};
 /// Its 60 clients keep it productive if a block with 8 requests is full, but not if that takes 30.
 pub fn is_replaced(duration_us: u64, batch_count_max: usize) -> bool {
     let mut plan = Plan::quiet(10, 4);
-    (plan.window, plan.think_us) = (1, 50_000);
-    (plan.tunables.batch_count_max, plan.tunables.batch_growth) = (batch_count_max, 16);
-    (plan.network.delay_min_us, plan.network.delay_max_us) = (2_000, 2_000);
+    plan.window = 1;
+    plan.think_us = 50_000;
+    plan.tunables.batch_count_max = batch_count_max;
+    plan.tunables.batch_growth = 16;
+    plan.network.delay_min_us = 2_000;
+    plan.network.delay_max_us = 2_000;
     let mut world = with(plan);
     for _ in 0..60 {
         world.add_client(u64::MAX / 2);

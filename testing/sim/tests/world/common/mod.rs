@@ -203,7 +203,8 @@ pub fn a_state_below_the_lock() -> World {
 /// checkpoint. One of them stays down, so the next checkpoint needs the lagging replica.
 pub fn a_transfer_that_nobody_can_finish() -> World {
     let mut plan = Plan::with_checkpoints(5, 4, 4);
-    (plan.flush_blocks, plan.gives_up_blocks) = (1, false);
+    plan.flush_blocks = 1;
+    plan.gives_up_blocks = false;
     let mut world = with(plan);
     try_commits(&mut world, 6);
     crash(&mut world, 3);
@@ -235,7 +236,8 @@ pub fn has_checkpoint_above(world: &mut World, last: Sequence) -> bool {
 /// checkpoint.
 pub fn all_who_have_the_state_restart() -> World {
     let mut plan = Plan::with_checkpoints(11, 4, 8);
-    (plan.flush_blocks, plan.gives_up_blocks) = (1, true);
+    plan.flush_blocks = 1;
+    plan.gives_up_blocks = true;
     let mut world = with(plan);
     try_commits(&mut world, 3);
     crash(&mut world, 3);

@@ -22,7 +22,9 @@ pub const HOLDERS: [usize; 2] = [0, 2];
 /// CHECKPOINT votes, so that further checkpoints become stable only on the liar.
 fn a_liar_withholds_its_checkpoint_votes() -> World {
     let mut plan = Plan::with_checkpoints(7, 4, 64);
-    (plan.parameters.checkpoint_bytes, plan.flush_blocks, plan.window) = (1_000, 1, 1);
+    plan.parameters.checkpoint_bytes = 1_000;
+    plan.flush_blocks = 1;
+    plan.window = 1;
     plan.liars = vec![(id(LIAR), Behaviour::Honest)];
     let mut world = with(plan);
     try_commits(&mut world, 3);
@@ -84,7 +86,9 @@ pub fn the_holders_lose_power_right_after_a_checkpoint() -> World {
     const INTERVAL: u64 = 4;
     const SLOW_FLUSH_US: u64 = 50_000;
     let mut plan = Plan::with_checkpoints(7, 4, INTERVAL);
-    (plan.flush_blocks, plan.torn_writes, plan.window) = (1, false, 1);
+    plan.flush_blocks = 1;
+    plan.torn_writes = false;
+    plan.window = 1;
     plan.liars = vec![(id(LIAR), Behaviour::Honest)];
     let mut world = with(plan);
     try_commits(&mut world, 3);
@@ -115,7 +119,9 @@ pub fn the_holders_lose_power_right_after_a_checkpoint() -> World {
 /// first blocks. They restart between two checkpoints, and the laggard loses its state.
 pub fn the_holders_restart_with_gaps_in_their_archives() -> World {
     let mut plan = Plan::with_checkpoints(5, 4, 4);
-    (plan.flush_blocks, plan.gives_up_blocks, plan.window) = (1, false, 1);
+    plan.flush_blocks = 1;
+    plan.gives_up_blocks = false;
+    plan.window = 1;
     let mut world = with(plan);
     // Go on until the logs have dropped the first blocks.
     try_commits(&mut world, 70);
@@ -175,6 +181,7 @@ pub fn a_request_is_early_while_the_space_for_held_requests_is_full() -> (World,
 
 /// Returns whether every replica executes `request` within ten seconds.
 pub fn is_executed_everywhere(world: &mut World, request: &Request) -> bool {
-    let (session, nonce) = (request.body.session, request.body.nonce);
+    let session = request.body.session;
+    let nonce = request.body.nonce;
     world.run_until(10 * SECOND, |world| world.machines.iter().all(|it| it.has_executed(&session, nonce)))
 }

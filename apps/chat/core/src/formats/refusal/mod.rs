@@ -249,10 +249,12 @@ struct Date(WallTime);
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let minutes = self.0.0 / 60_000_000;
-        let (days, of_day) = (minutes / 1440, minutes % 1440);
+        let days = minutes / 1440;
+        let of_day = minutes % 1440;
         // Howard Hinnant's `civil_from_days` algorithm, in which the year starts in March.
         let days = days + 719_468;
-        let (era, of_era) = (days / 146_097, days % 146_097);
+        let era = days / 146_097;
+        let of_era = days % 146_097;
         let year = (of_era - of_era / 1_460 + of_era / 36_524 - of_era / 146_096) / 365;
         let of_year = of_era - (365 * year + year / 4 - year / 100);
         let month = (5 * of_year + 2) / 153;

@@ -43,7 +43,8 @@ impl FileKey {
     /// file's message.
     #[must_use]
     pub fn open(&self, stored: &[u8], size: u32) -> Option<Vec<u8>> {
-        let (mut file, size) = (decrypt(&self.0, NONCE, &[], stored)?, usize::try_from(size).ok()?);
+        let mut file = decrypt(&self.0, NONCE, &[], stored)?;
+        let size = usize::try_from(size).ok()?;
         (size <= file.len()).then(|| {
             file.truncate(size);
             file

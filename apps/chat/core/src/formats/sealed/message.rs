@@ -160,8 +160,8 @@ impl<'a> EncryptedMessage<'a> {
             && rest.len() == padded(content.len())
             && padding.iter().all(|byte| *byte == 0)
             && outer_kind(content) == Some(self.kind);
-        let (device, bytes) =
-            (PublicKey(*device), signed_bytes(&self.rotation, self.kind, &self.salt, content));
+        let device = PublicKey(*device);
+        let bytes = signed_bytes(&self.rotation, self.kind, &self.salt, content);
         let check = Check { key: device, bytes, signature: Signature(*signature) };
         let is_valid = is_well_formed && VERIFIER.is_usable_key(&device) && VERIFIER.verify_one(&check);
         is_valid.then(|| DecryptedMessage { device, content: content.to_vec() })

@@ -34,7 +34,8 @@ pub fn expand<const N: usize>(key: &[u8; 32], info: &[u8]) -> [u8; N] {
             self.0
         }
     }
-    let (key, mut bytes) = (hkdf::Prk::new_less_safe(hkdf::HKDF_SHA256, key), [0; N]);
+    let key = hkdf::Prk::new_less_safe(hkdf::HKDF_SHA256, key);
+    let mut bytes = [0; N];
     let filled = key.expand(&[info], Length(N)).and_then(|output| output.fill(&mut bytes));
     assert!(filled.is_ok(), "HKDF can output up to 8160 bytes");
     bytes
@@ -65,7 +66,8 @@ pub fn encrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], mut plain: Vec<u8>)
 /// Decrypts the output of [`encrypt`]. Returns `None` if authentication fails.
 #[must_use]
 pub fn decrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], encrypted: &[u8]) -> Option<Vec<u8>> {
-    let (nonce, mut bytes) = (aead::Nonce::assume_unique_for_key(nonce), encrypted.to_vec());
+    let nonce = aead::Nonce::assume_unique_for_key(nonce);
+    let mut bytes = encrypted.to_vec();
     let length = cipher(key).open_in_place(nonce, aead::Aad::from(data), &mut bytes).ok()?.len();
     bytes.truncate(length);
     Some(bytes)

@@ -168,7 +168,8 @@ impl Entry {
         let is_known = |field: &&String| KNOWN_FIELDS.split(' ').any(|known| known == field.as_str());
         let unknown_field =
             value.as_object().and_then(|fields| fields.keys().find(|field| !is_known(field))).cloned();
-        let (media, other) = (raw.media(), raw.other_content());
+        let media = raw.media();
+        let other = raw.other_content();
         let has_media = media.is_some();
         let parts = [media, other, Some(raw.text.0), rich].into_iter().flatten();
         let mut text = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");

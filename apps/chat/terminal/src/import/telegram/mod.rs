@@ -58,7 +58,9 @@ pub(super) fn read(source: &Source, wanted: Option<&str>) -> Result<Parsed, Comm
     let chat = choose(all.filter(|chat| !chat.messages.0.is_empty()).collect(), wanted, file)?;
     note(&format!("{file}: a Telegram export of {}", chat.description()));
     let mut parsed = Parsed { is_messenger_export: true, ..Parsed::default() };
-    let (mut with_media, mut ignored, mut accounts) = (0, BTreeSet::new(), Vec::new());
+    let mut with_media = 0;
+    let mut ignored = BTreeSet::new();
+    let mut accounts = Vec::new();
     for (entry, number) in chat.messages.0.into_iter().zip(1..) {
         match entry {
             Entry::Message { sender, account, text, time, has_media, unknown_field } => {

@@ -7,7 +7,9 @@ const UNQUOTED_KEY: &[u8] = b"\"document_id\":";
 
 /// Returns the export with its known flaws corrected. Valid JSON is returned unchanged.
 pub(super) fn repaired(bytes: &[u8]) -> Cow<'_, [u8]> {
-    let (mut output, mut copied, mut at) = (Vec::new(), 0, 0);
+    let mut output = Vec::new();
+    let mut copied = 0;
+    let mut at = 0;
     while let Some(skipped) = bytes.get(at..).and_then(|rest| memchr::memchr2(b'\\', b'"', rest)) {
         at += skipped;
         let rest = &bytes[at..];

@@ -22,7 +22,8 @@ fn blocks(blocks: &[Value]) -> Converted {
 }
 
 fn block(value: &Value) -> Converted {
-    let (kind, field) = (kind_of(value), |name: &str| inline(&value[name]));
+    let kind = kind_of(value);
+    let field = |name: &str| inline(&value[name]);
     let list = |name: &str| elements(&value[name]);
     let body = match kind {
         "heading" | "paragraph" | "footer" | "thinking" | "code" | "quote" | "details" => content(value)?,
@@ -56,7 +57,8 @@ fn content(value: &Value) -> Converted {
 }
 
 fn list_item(list: &Value, at: usize, item: &Value) -> Converted {
-    let (count, at) = (elements(&list["items"]).len() as i64, at as i64);
+    let count = elements(&list["items"]).len() as i64;
+    let at = at as i64;
     let (first, step) = if list["reversed"] == true { (count, -at) } else { (1, at) };
     let number =
         item["value"].as_i64().unwrap_or(list["start"].as_i64().unwrap_or(first).saturating_add(step));

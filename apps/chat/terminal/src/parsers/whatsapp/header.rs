@@ -161,7 +161,9 @@ impl<'l> Header<'l> {
 
 /// The five or six numbers of a timestamp, and the text before, between and after them.
 fn split_numbers(stamp: &str) -> Option<(Vec<u16>, Vec<String>)> {
-    let (mut numbers, mut gaps, mut is_in_number) = (Vec::<u16>::new(), vec![String::new()], false);
+    let mut numbers = Vec::<u16>::new();
+    let mut gaps = vec![String::new()];
+    let mut is_in_number = false;
     for character in stamp.chars().filter(|character| !is_direction_mark(*character)) {
         let digit = ZEROS.iter().find_map(|zero| {
             u16::try_from(u32::from(character).checked_sub(u32::from(*zero))?)

@@ -92,7 +92,8 @@ pub(super) fn name_before_verb(sender: &str) -> Option<&str> {
 /// Returns true if a sender reads like a sentence, in any language: it is long, and either speaks
 /// of a community's group or begins with the name of another sender.
 pub(super) fn is_like_sentence(sender: &str, is_sender: impl Fn(&str) -> bool) -> bool {
-    let (lower, words) = (sender.to_lowercase(), sender.split(' ').count());
+    let lower = sender.to_lowercase();
+    let words = sender.split(' ').count();
     let has = |stems: &str| stems.split(' ').any(|stem| lower.contains(stem));
     // Scripts without spaces take three bytes for a character.
     let is_long = words > 5 || sender.len() > 40;

@@ -118,10 +118,12 @@ impl WhatsAppChat {
                 ImportErrorKind::NoMessage,
             );
         }
-        let (group, mut senders) = (group_name(&entries, &text), Vec::new());
+        let group = group_name(&entries, &text);
+        let mut senders = Vec::new();
         for (at, entry) in entries.iter().enumerate() {
             let end = entries.get(at + 1).map_or(text.len(), |next| next.start);
-            let (first_line, more) = (&text[entry.start..entry.end], &text[entry.end..end]);
+            let first_line = &text[entry.start..entry.end];
+            let more = &text[entry.end..end];
             let Some(time) = entry.time(order) else {
                 chat.add_unreadable(file, entry.line, first_line, ImportErrorKind::Timestamp);
                 continue;
@@ -135,7 +137,8 @@ impl WhatsAppChat {
                 }
                 continue;
             };
-            let (name, body) = (markers::sender_name(sender), markers::cleaned(&[start, more].concat()));
+            let name = markers::sender_name(sender);
+            let body = markers::cleaned(&[start, more].concat());
             // An iPhone attributes notices to the group, or to the person whom they mention.
             let is_notice = entry.is_generated(&text)
                 && (Some(sender) == group || body.contains(&name) && !body.contains(['\n', '/']));
@@ -199,9 +202,11 @@ impl WhatsAppChat {
         inner_lines: &BTreeSet<u64>,
         most: usize,
     ) -> Result<Vec<Entry<'t>>, WhatsAppError> {
-        let (mut entries, mut offset) = (Vec::<Entry<'t>>::new(), 0);
+        let mut entries = Vec::<Entry<'t>>::new();
+        let mut offset = 0;
         for (content, line) in text.split('\n').zip(1..) {
-            let (start, end) = (offset, offset + content.len());
+            let start = offset;
+            let end = offset + content.len();
             offset = end + 1;
             let Some(header) = Header::parse(content) else { continue };
             let fits = entries.first().is_none_or(|Entry { header: first, .. }| {
@@ -233,7 +238,9 @@ impl WhatsAppChat {
         text: &str,
     ) -> Vec<Entry<'t>> {
         let hour = |entry: &Entry<'_>| order.day(&entry.header).map(|day| (sort_key(day), entry.header.hour));
-        let (mut kept, mut notices, mut previous) = (Vec::new(), Vec::new(), None);
+        let mut kept = Vec::new();
+        let mut notices = Vec::new();
+        let mut previous = None;
         for entry in entries {
             if entry.sender_and_text.is_none() {
                 if previous.is_some() && entry.is_continued(text) {

@@ -136,7 +136,8 @@ impl Life {
             let devices = self.hers.iter().filter(|key| !key.is_code).count();
             let is_code = devices == self.hers.len() && self.below(2) == 0;
             if is_code || devices < 4 {
-                let (signer, mut new) = (self.her_device().unwrap(), self.make(is_code));
+                let signer = self.her_device().unwrap();
+                let mut new = self.make(is_code);
                 if is_code && devices == 1 {
                     new.votes_from = self.day;
                 }
@@ -230,7 +231,8 @@ impl Life {
     /// She has lost her paper, and ends it by itself or by waiting. Then it is found.
     fn lost_paper(&mut self) -> Kept {
         let Some(at) = self.hers.iter().position(|key| key.is_code) else { return Ok(()) };
-        let (paper, by_itself) = (self.hers.remove(at), self.below(2) == 0);
+        let paper = self.hers.remove(at);
+        let by_itself = self.below(2) == 0;
         let signer = if by_itself { paper.clone() } else { self.her_device().unwrap() };
         promise(self.submit(&signer, &self.list(&self.hers))?, "she strikes off her code")?;
         self.her_last = self.home.chain.number();
@@ -261,7 +263,8 @@ impl Life {
 
 fn live(seed: u64) -> Kept {
     let first = Key { keys: Rc::new(person(1)), is_code: false, votes_from: 0 };
-    let (home, hers) = (Home::new(), vec![first]);
+    let home = Home::new();
+    let hers = vec![first];
     let mut life = Life { home, seed, draws: 0, day: 0, hers, his: Vec::new(), code_uses: 0, her_last: 0 };
     for _ in 0..3 {
         life.grow()?;

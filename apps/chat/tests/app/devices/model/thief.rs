@@ -19,11 +19,12 @@ impl Life {
 
     /// Any list, and the key that it brings. Half of them are such as the rules take.
     fn any_list(&mut self, signer: &Key) -> (DeviceList, Option<Key>) {
-        let (how, dice) = (self.below(6), self.draw());
+        let how = self.below(6);
+        let dice = self.draw();
         let is_his = |key: &PublicKey| self.his.iter().any(|his| his.public() == *key);
         let stays = |key: &PublicKey, known: &DeviceRecord| {
-            let (is_listed, is_drawn) =
-                (known.struck.is_none(), Digest::of_parts(&[&dice.0, &key.0]).0[0] < 128);
+            let is_listed = known.struck.is_none();
+            let is_drawn = Digest::of_parts(&[&dice.0, &key.0]).0[0] < 128;
             match how {
                 0 => is_listed,
                 1 => is_listed && is_his(key) || *key == signer.public(),
@@ -33,7 +34,8 @@ impl Life {
                 _ => is_listed && !known.is_code,
             }
         };
-        let (mut devices, mut codes) = (Vec::new(), Vec::new());
+        let mut devices = Vec::new();
+        let mut codes = Vec::new();
         for (key, known) in self.home.chain.keys().filter(|(key, known)| stays(key, known)) {
             if known.is_code { &mut codes } else { &mut devices }.push(DeviceEntry::again(*key));
         }
@@ -54,7 +56,8 @@ impl Life {
         devices.sort_by_key(|listed| listed.key);
         codes.sort_by_key(|listed| listed.key);
         if !devices.is_empty() {
-            (list.devices, list.codes) = (BoundedVec::truncated(devices), BoundedVec::truncated(codes));
+            list.devices = BoundedVec::truncated(devices);
+            list.codes = BoundedVec::truncated(codes);
         }
         (list, brought)
     }
@@ -64,7 +67,8 @@ impl Life {
         if self.his.is_empty() {
             return Ok(false);
         }
-        let (one, other) = (self.one_of_his(), self.one_of_his());
+        let one = self.one_of_his();
+        let other = self.one_of_his();
         let (list, brought) = self.any_list(&one);
         let by = |key: &Key| signed(&key.keys, &set(&list));
         let is_believed = self.is_believed(by(&one), None) || self.is_believed(by(&one), Some(by(&other)));
@@ -121,7 +125,8 @@ impl Life {
     /// list behind a past in which he gave her devices his encryption key.
     pub(super) fn check_his_forgeries(&mut self) -> Kept {
         let (Some(hers), false) = (self.her_device(), self.his.is_empty()) else { return Ok(()) };
-        let (his, new) = (self.one_of_his(), self.make(false));
+        let his = self.one_of_his();
+        let new = self.make(false);
         let list = set(&self.list(&[hers.clone(), new]));
         let in_her_name =
             |operation| SignedOperation { author: hers.public(), ..signed(&his.keys, operation) };
@@ -131,7 +136,8 @@ impl Life {
 
         let key = ChatOperation::SetEncryptionKey { key: HIS_KEY, version: 1 };
         let mut pasts = vec![PersonDevices { encryption_keys: vec![in_her_name(&key)], ..self.home.told(0) }];
-        let (mut past, at) = (self.home.told(0), self.below(self.her_last.max(2) as usize - 1));
+        let mut past = self.home.told(0);
+        let at = self.below(self.her_last.max(2) as usize - 1);
         let signer = self.one_of_his();
         if let Some(told) = past.lists.get_mut(at).filter(|_| self.her_last > 1)
             && let Ok(ChatOperation::SetDevices { mut list }) = ChatOperation::decode(&told.signed.payload)
@@ -141,7 +147,8 @@ impl Life {
                 false => DeviceEntry { encryption_key: HIS_KEY, ..listed.clone() },
             };
             list.devices = BoundedVec::truncated(list.devices.iter().map(his_way).collect());
-            (told.signed, told.second) = (signed(&signer.keys, &set(&list)), None);
+            told.signed = signed(&signer.keys, &set(&list));
+            told.second = None;
             pasts.push(past);
         }
         pasts.iter().try_for_each(|past| {

@@ -164,7 +164,8 @@ fn room_lists_are_paged() {
     for number in 0..7 {
         town.create(BOB, &format!("room {number}"), Access::Public).unwrap();
     }
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let Ok(ChatAnswer::Rooms { rooms, next }) =
             town.ask(&ChatQuestion::Rooms { as_key: None, after, limit: 3 })

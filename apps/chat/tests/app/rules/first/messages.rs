@@ -114,7 +114,8 @@ fn a_page_of_long_messages_fits_into_one_response() {
     for _ in 0..100 {
         town.post(ADA, "lobby", &text).unwrap();
     }
-    let (mut seen, mut after) = (0, u64::MAX);
+    let mut seen = 0;
+    let mut after = u64::MAX;
     while let Some(last) = town.page("lobby", None, Some(after), 500, None).unwrap().last() {
         seen += last.index - after.wrapping_add(1) + 1;
         after = last.index;

@@ -9,7 +9,8 @@ use outvote_chat::{ChatOperation, MAX_NAME_BYTES};
 fn an_admission_may_name_an_older_device_list_but_not_a_future_list() {
     let (mut town, [ada, mut ben, _]) = den();
     ben.list(&mut town, drawn("phone", 0), false).unwrap();
-    let (previous, person) = (ada.checked.id(), ben.person);
+    let previous = ada.checked.id();
+    let person = ben.person;
     let admit =
         |list| ChatOperation::Admit { room: "den".into(), previous, person, list, first_key: FROM_NOW_ON };
     assert_eq!(refusal(ada.act(&mut town, &admit(2))), "roster-changed");

@@ -27,8 +27,10 @@ fn promote(town: &mut Town, whom: &Device, role: Role) {
 #[test]
 fn operations_based_on_stale_state_are_rejected() {
     let (mut town, [mut ada, _, _]) = pair();
-    let (old_seal, old_roster) = (ada.seal(&town).unwrap(), ada.next_roster(&town).unwrap());
-    let (line, rotation) = (ada.line(&text("in a tunnel"), &[]).unwrap(), ada.rotation(&town).unwrap());
+    let old_seal = ada.seal(&town).unwrap();
+    let old_roster = ada.next_roster(&town).unwrap();
+    let line = ada.line(&text("in a tunnel"), &[]).unwrap();
+    let rotation = ada.rotation(&town).unwrap();
     town.remove(&person(1), "den", &person(2)).unwrap();
     assert_eq!(refusal(ada.act(&mut town, &line)), "key-outdated");
     assert_eq!(refusal(ada.act(&mut town, &rotation)), "roster-changed");
@@ -36,7 +38,8 @@ fn operations_based_on_stale_state_are_rejected() {
     assert_eq!(refusal(ada.act(&mut town, &line)), "key-outdated");
 
     // An honest replica that lags says the same, so it is no warning.
-    let (behind, now) = (VerificationError::Behind(Vec::new()), town.sandbox.context.time);
+    let behind = VerificationError::Behind(Vec::new());
+    let now = town.sandbox.context.time;
     assert_eq!(ada.checked.key_status(&old_seal, now, &ada.chains), Err(behind.clone()));
     assert_eq!(ada.checked.plan(&old_roster, &ada.chains).unwrap_err(), behind);
     let again = ada.rotations(&town, 1, ada.key).unwrap().remove(0);
@@ -100,7 +103,8 @@ fn an_undecryptable_room_key_identifies_its_author_and_is_replaced() {
     let (mut town, [mut ada, mut ben, _]) = pair();
     let (id, mut rotation) = ben.plan(&town).unwrap().rotate(&ben.keys(), &ben.room_key(&town)).unwrap();
     if let ChatOperation::RotateKey { wrapped, .. } = &mut rotation {
-        let (plan, other) = (ben.plan(&town).unwrap(), RoomKey::from_secret([1; 32]));
+        let plan = ben.plan(&town).unwrap();
+        let other = RoomKey::from_secret([1; 32]);
         *wrapped = Blob::new(plan.readers().flat_map(|reader| other.wrap(&id, reader.2)).collect()).unwrap();
     }
     ben.act(&mut town, &rotation).unwrap();
@@ -154,7 +158,8 @@ fn a_hidden_removal_changes_the_verification_digits() {
 #[test]
 fn an_offline_device_a_restored_backup_and_concurrent_invitations_cause_no_warning() {
     let (mut town, [mut ada, mut ben, mut eve]) = pair();
-    let (mut away, backup) = (ben.list(&mut town, drawn("laptop", 0), false).unwrap(), ada.clone());
+    let mut away = ben.list(&mut town, drawn("laptop", 0), false).unwrap();
+    let backup = ada.clone();
     promote(&mut town, &ben, Role::Moderator);
     town.register(&person(4), "dan").unwrap();
     // A phone is listed, invites a user and is revoked, all between two rotations.

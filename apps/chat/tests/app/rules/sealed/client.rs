@@ -58,7 +58,8 @@ fn sign_for(
     session: PublicKey,
     operation: &ChatOperation,
 ) -> SignedOperation {
-    let (nonce, payload) = (Nonce(1), Blob::new(operation.encode()).unwrap());
+    let nonce = Nonce(1);
+    let payload = Blob::new(operation.encode()).unwrap();
     let plain = Operation { author: None, query: false, payload: payload.clone() };
     let signature =
         author.sign_bytes(&plain.author_signing_bytes(&Domain::clients(&cluster), &session, nonce, 0));
@@ -112,8 +113,12 @@ pub(crate) struct Device {
 impl Device {
     /// That of a person's first key. It is asleep.
     pub(crate) fn first(keys: &KeyPair, room: &str) -> Self {
-        let (seed, key, checked) = (*keys.seed(), keys.public_key(), KeyHistory::new(room));
-        let (cluster, chains, room_keys) = (committee().cluster_id(), Chains::new(), BTreeMap::new());
+        let seed = *keys.seed();
+        let key = keys.public_key();
+        let checked = KeyHistory::new(room);
+        let cluster = committee().cluster_id();
+        let chains = Chains::new();
+        let room_keys = BTreeMap::new();
         Self {
             seed,
             key,
@@ -239,7 +244,8 @@ impl Device {
     pub(crate) fn catch_up(&mut self, town: &Town) -> Done {
         for rotation in self.rotations(town, self.checked.number(), self.key)? {
             self.check(town, |device| device.checked.take(&rotation, &device.chains))?;
-            let (number, id) = (self.checked.number(), self.checked.id());
+            let number = self.checked.number();
+            let id = self.checked.id();
             let key = self.secrets.iter().find_map(|secret| secret.unwrap_key(&id, &rotation.wrapped?));
             self.keep(key.map(|key| (number, key)));
         }
@@ -270,7 +276,8 @@ impl Device {
     }
 
     pub(crate) fn rotate(&mut self, town: &mut Town) -> Done {
-        let (key, rotation) = (self.room_key(town), self.rotation(town)?);
+        let key = self.room_key(town);
+        let rotation = self.rotation(town)?;
         self.act(town, &rotation)?;
         self.catch_up(town)?;
         self.keep([(self.checked.number(), key)]);
@@ -288,7 +295,8 @@ impl Device {
     pub(super) fn line(&self, content: &Content, notify: &[PublicKey]) -> Option<ChatOperation> {
         let (number, key) = self.room_keys.last_key_value()?;
         let sealed = key.seal(&self.checked.key(*number)?.id, &self.keys(), &content.encode())?;
-        let (room, notify) = (self.room.clone(), BoundedVec::truncated(notify.to_vec()));
+        let room = self.room.clone();
+        let notify = BoundedVec::truncated(notify.to_vec());
         Some(ChatOperation::PostContent { room, notify, content: Blob::new(sealed)? })
     }
 
@@ -327,7 +335,9 @@ impl Device {
     ) -> Done<SignedOperation> {
         self.catch_up(town)?;
         self.fetch(town, &[person])?;
-        let (room, previous, list) = (self.room.clone(), self.checked.id(), self.chains[&person].number());
+        let room = self.room.clone();
+        let previous = self.checked.id();
+        let list = self.chains[&person].number();
         Ok(self.sign(&ChatOperation::Admit { room, previous, person, list, first_key }))
     }
 
@@ -357,8 +367,8 @@ impl Device {
 
     /// What it signs with a link's key, at the rotation with this id and with this list.
     pub(super) fn redemption(&self, link: &KeyPair, id: &Digest, list: u32) -> SignedOperation {
-        let (name, previous) =
-            (format!("guest {}", &self.key.to_hex()[..4]), guest_mark(id, &self.person, list));
+        let name = format!("guest {}", &self.key.to_hex()[..4]);
+        let previous = guest_mark(id, &self.person, list);
         sign(link, self.key, &ChatOperation::RedeemTicket { name, encryption_key: [0; 32], previous })
     }
 
@@ -393,7 +403,8 @@ impl Device {
         let keys: Vec<_> =
             self.room_keys.range(first..).map(|(number, key)| (*number, key.clone())).collect();
         if let (Some(&(first, _)), Some(&(last, _))) = (keys.first(), keys.last()) {
-            let (room, sealed) = (self.room.clone(), Blob::new(share(&keys, reader).unwrap()).unwrap());
+            let room = self.room.clone();
+            let sealed = Blob::new(share(&keys, reader).unwrap()).unwrap();
             self.act(town, &ChatOperation::ShareKeys { room, device, first, last, sealed })?;
         }
         Ok(keys.into_iter().map(|(number, _)| number).collect())

@@ -43,7 +43,8 @@ impl Forgery {
 
     /// An `Admit` for the newest rotation.
     pub(super) fn admit(&self, person: PublicKey, first_key: u64) -> ChatOperation {
-        let (room, previous) = (self.victim.room.clone(), self.victim.checked.id());
+        let room = self.victim.room.clone();
+        let previous = self.victim.checked.id();
         ChatOperation::Admit { room, previous, person, list: 0, first_key }
     }
 
@@ -67,8 +68,10 @@ impl Forgery {
 
     /// As a rotation that `signer` made, and that names this person and device as its author.
     pub(super) fn as_rotation(&self, signer: &Device, (person, device): (PublicKey, PublicKey)) -> Rotation {
-        let (room, previous) = (self.victim.room.as_str(), self.victim.checked.id());
-        let (roster, commitment) = (self.roster.digest(), drawn("forged", 0));
+        let room = self.victim.room.as_str();
+        let previous = self.victim.checked.id();
+        let roster = self.roster.digest();
+        let commitment = drawn("forged", 0);
         let header = RotationHeader { device, room, previous, roster, commitment };
         let signature = signer.keys().sign_bytes(&header.signing_bytes());
         Rotation {

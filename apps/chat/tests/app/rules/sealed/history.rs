@@ -9,7 +9,8 @@ use outvote_chat::{ChatOperation, direct_name};
 #[test]
 fn two_histories_agree_only_if_one_is_a_prefix_of_the_other() {
     let (mut town, [mut ada, _, _]) = den();
-    let (shorter, mut forked) = (ada.checked.clone(), ada.checked.clone());
+    let shorter = ada.checked.clone();
+    let mut forked = ada.checked.clone();
     let forgery = Forgery::of(&ada, &ada.next_roster(&town).unwrap());
     forked.take(&forgery.as_rotation(&ada, (ada.person, ada.key)), &ada.chains).unwrap();
     ada.rotate(&mut town).unwrap();

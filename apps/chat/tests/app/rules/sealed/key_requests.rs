@@ -18,7 +18,8 @@ fn a_share_shrinks_a_request_only_from_its_ends() {
         ((1, 6), None),
     ] {
         ben.request(&mut town, 2, 5).unwrap();
-        let (room, sealed) = ("den".into(), Blob::default());
+        let room = "den".into();
+        let sealed = Blob::default();
         ada.act(&mut town, &ChatOperation::ShareKeys { room, device: ben.key, first, last, sealed }).unwrap();
         let request = ada.requests(&town).unwrap().pop().map(|request| (request.first, request.last));
         assert_eq!(request, remaining, "keys {first} to {last} were shared");

@@ -22,7 +22,8 @@ fn a_room_is_limited_to_800_device_keys_and_keeps_working_when_members_add_more(
         );
         submit(&mut town, &awake).unwrap();
         let admit = |previous| {
-            let (room, person) = ("den".into(), guest.public_key());
+            let room = "den".into();
+            let person = guest.public_key();
             ChatOperation::Admit { room, previous, person, list: 0, first_key: FROM_NOW_ON }
         };
         if number == 501 {

@@ -11,7 +11,8 @@ use outvote_crypto::KeyPair;
 use outvote_types::{Blob, BoundedVec, Digest, WallTime};
 
 fn plain_link(link: &KeyPair, room: &str) -> ChatOperation {
-    let (key, opens) = (link.public_key(), Opens::room(room.into(), 5));
+    let key = link.public_key();
+    let opens = Opens::room(room.into(), 5);
     ChatOperation::CreateTicket { key, opens, until: WallTime(u64::MAX), label: String::new() }
 }
 
@@ -38,7 +39,8 @@ fn an_owner_encrypts_an_existing_room_and_its_links_end() {
 
     ada.rotate(&mut town).unwrap();
     ben.write(&mut town, "after").unwrap();
-    let (seal, contents) = (ben.seal(&town).unwrap(), ben.contents(&town));
+    let seal = ben.seal(&town).unwrap();
+    let contents = ben.contents(&town);
     assert_eq!((seal.number, seal.since, seal.first_key), (1, 2, 1));
     assert_eq!(contents[1..3], [text("before").encode(), vec![SEALED_NOTE]]);
     assert_eq!(ada.read(&town), ["after"]);
@@ -61,7 +63,8 @@ fn either_user_can_encrypt_a_direct_room_and_a_notebook_can_be_encrypted() {
     let (mut town, [_, ben, _]) = den();
     town.register(&person(4), "dan").unwrap();
     let room = direct_name(&ben.person, &person(4).public_key());
-    let (mut dan, mut other) = (Device::first(&person(4), &room), ben.in_room(&room));
+    let mut dan = Device::first(&person(4), &room);
+    let mut other = ben.in_room(&room);
     town.act(&person(4), &ChatOperation::OpenDirect { person: ben.person }).unwrap();
     other.rotate(&mut town).unwrap();
     other.write(&mut town, "are you there?").unwrap();
@@ -95,13 +98,15 @@ fn a_rotation_must_match_the_current_state_of_the_room() {
     ben.wake(&mut town).unwrap();
     assert_eq!(refusal(ada.act(&mut town, &good)), "roster-changed", "it is for an old encryption key");
 
-    let (one, other) = (ada.rotation(&town).unwrap(), ben.rotation(&town).unwrap());
+    let one = ada.rotation(&town).unwrap();
+    let other = ben.rotation(&town).unwrap();
     assert_eq!(ben.act(&mut town, &other), Ok(ChatAnswer::KeyRotated { number: 2 }));
     assert_eq!(refusal(ada.act(&mut town, &one)), "roster-changed");
     ada.write(&mut town, "under Ben's key").unwrap();
     assert_eq!((ben.read(&town), ben.checked.number()), (vec!["under Ben's key".into()], 2));
 
-    let (room, until) = ("den".into(), WallTime(u64::MAX));
+    let room = "den".into();
+    let until = WallTime(u64::MAX);
     let mute = ChatOperation::Restrict { room, person: ben.person, what: Restriction::Mute, until };
     ada.act(&mut town, &mute).unwrap();
     assert_eq!(refusal(ben.rotate(&mut town)), "muted");
@@ -189,7 +194,8 @@ fn an_encrypted_room_rejects_plaintext_and_unsigned_admissions() {
     let (mut town, [mut ada, ben, _]) = den();
     let room = || "den".to_string();
     let opens = Opens::Room { room: room(), previous: ada.checked.id(), first_key: 0, uses: 1 };
-    let (key, until) = (person(50).public_key(), WallTime(u64::MAX));
+    let key = person(50).public_key();
+    let until = WallTime(u64::MAX);
     for plain in [
         ChatOperation::Post { room: room(), text: "plain".into() },
         posting("den", text("plain").encode()),
@@ -353,7 +359,8 @@ fn rosters_are_visible_to_members_and_wrapped_keys_to_their_recipient() {
     assert_eq!(ben.rotations(&town, u64::MAX, ben.key), Ok(Vec::new()));
     assert_eq!(seals(&town, &person(3), &["den"]), Ok(Vec::new()));
     assert_eq!(seals(&town, &person(50), &["den"]).unwrap()[0].id, ada.checked.id());
-    let (room, reader) = (|| "den".to_string(), eve.key);
+    let room = || "den".to_string();
+    let reader = eve.key;
     for query in [
         ChatQuestion::Roster { room: room() },
         ChatQuestion::Rotations { room: room(), after: 0, reader },

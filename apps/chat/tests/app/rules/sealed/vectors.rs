@@ -66,7 +66,8 @@ fn story() -> Story {
 /// Answers to `Roster` after the third rotation.
 fn forged_rosters(story: &Story, truth: &Forgery) -> Vec<Value> {
     let Story { ada, ben, eve, dan, phone, code, .. } = story;
-    let (admit, id) = (truth.admit(eve.person, FROM_NOW_ON), ada.checked.id());
+    let admit = truth.admit(eve.person, FROM_NOW_ON);
+    let id = ada.checked.id();
     let changed = |name: &str, outcome: &str, change: &dyn Fn(&mut Forgery)| {
         let mut forgery = truth.clone();
         change(&mut forgery);
@@ -149,7 +150,8 @@ fn other_cases(story: &Story, truth: &Forgery) -> Vec<Value> {
     let second = EncryptionStatus { number: 2, id: ada.checked.key(2).unwrap().id, ..newest.clone() };
     let look = |name: &str, outcome: &str, taken: u64, seal: &EncryptionStatus, now: u64| json!({ "name": name, "taken": taken, "seal": hex(seal), "now_us": now, "outcome": outcome });
     let link = |name: &str, outcome: &str, link: u8, inviter: &Device| {
-        let (roster, link) = (hex(&truth.as_next()), person(link).public_key().to_hex());
+        let roster = hex(&truth.as_next());
+        let link = person(link).public_key().to_hex();
         json!({ "name": name, "taken": 3, "roster": roster, "link": link, "inviter": inviter.person.to_hex(), "outcome": outcome })
     };
     let mut gone = truth.clone();
@@ -159,7 +161,8 @@ fn other_cases(story: &Story, truth: &Forgery) -> Vec<Value> {
         old.victim.checked.take(rotation, &ada.chains).unwrap();
     }
     old.roster = old.victim.checked.roster().clone();
-    let (direct, new) = (direct_name(&ada.person, &eve.person), "0123456789abcdef0123456789abcdef");
+    let direct = direct_name(&ada.person, &eve.person);
+    let new = "0123456789abcdef0123456789abcdef";
     vec![
         rotation("a member rotates", "fine", ben, ben),
         rotation("Eve does", "author", eve, eve),

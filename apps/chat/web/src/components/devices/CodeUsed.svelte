@@ -42,7 +42,8 @@
   async function stop() {
     isBusy = true;
     errorText = use === undefined ? '' : await stopCode(chat, use);
-    [isBusy, isStopped] = [false, errorText === ''];
+    isBusy = false;
+    isStopped = errorText === '';
     if (isStopped) {
       devices.answer(number);
     }

@@ -16,7 +16,8 @@
   let errorText = $state('');
 
   async function run(step: () => Promise<string>) {
-    [isBusy, errorText] = [true, ''];
+    isBusy = true;
+    errorText = '';
     errorText = await step();
     isBusy = errorText === '';
   }

@@ -20,7 +20,8 @@
   /** Shows the pending membership change `id`, or proposes to replace the replica `leave`. */
   let { id = '', leave = -1 }: { id?: string; leave?: number } = $props();
   const { cluster, committee } = chat;
-  const [changes, epoch] = [changesOf(chat), committee.epoch];
+  const changes = changesOf(chat);
+  const epoch = committee.epoch;
   const STEPS = `outvote init --home chat --name YOU --address YOUR.HOST:4100   # send back what it prints
 cp committee.toml chat/config/ && outvote start --home chat`;
 
@@ -59,7 +60,8 @@ cp committee.toml chat/config/ && outvote start --home chat`;
 
   async function agree() {
     const request: MembershipChangeRequest = part === null ? { approve: id } : { replace: { ...part, leave } };
-    [isBusy, errorText] = [true, ''];
+    isBusy = true;
+    errorText = '';
     try {
       const result = await changes.request(request);
       if (result !== id && committee.epoch === epoch) {

@@ -21,8 +21,10 @@
   };
   let { room, author, file, blob, isStop, onplay }: Props = $props();
   /** Videos beyond these aspect ratios are cropped in the room. */
-  const [TALLEST, WIDEST] = [3 / 4, 2];
-  const [MAX_WIDTH, MAX_HEIGHT] = [248, 240];
+  const TALLEST = 3 / 4;
+  const WIDEST = 2;
+  const MAX_WIDTH = 248;
+  const MAX_HEIGHT = 240;
 
   let type = $derived(playableType(file.media));
   let name = $derived(escapeName(file.name) || 'a file');

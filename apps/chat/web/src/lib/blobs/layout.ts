@@ -23,14 +23,15 @@ export class BlobLayout {
   /** `length` is the size of the preview and the file together. `key` is in hexadecimal. */
   constructor(length: number, key: string | undefined) {
     if (key === undefined) {
-      [this.#key, this.plainChunkBytes, this.#paddedSize] = [null, BLOB_CHUNK_BYTES, length];
-      [this.count, this.storedSize] = [chunkCount(length), length];
+      this.#key = null;
+      this.plainChunkBytes = BLOB_CHUNK_BYTES;
+      this.#paddedSize = length;
+      this.count = chunkCount(length);
+      this.storedSize = length;
     } else {
-      [this.#key, this.plainChunkBytes, this.#paddedSize] = [
-        bytesOf(key),
-        BLOB_CHUNK_BYTES - TAG_BYTES,
-        paddedSize(length, Infinity),
-      ];
+      this.#key = bytesOf(key);
+      this.plainChunkBytes = BLOB_CHUNK_BYTES - TAG_BYTES;
+      this.#paddedSize = paddedSize(length, Infinity);
       this.count = Math.max(1, Math.ceil(this.#paddedSize / this.plainChunkBytes));
       this.storedSize = this.#paddedSize + TAG_BYTES * this.count;
     }

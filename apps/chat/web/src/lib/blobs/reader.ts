@@ -29,7 +29,10 @@ export class BlobReader {
   #latest: { number: number; plaintext: Uint8Array } | null = null;
 
   constructor(client: BlobClient, file: FileReference) {
-    [this.#client, this.#file, this.size, this.#previewSize] = [client, file, file.size, file.blob?.previewSize ?? 0];
+    this.#client = client;
+    this.#file = file;
+    this.size = file.size;
+    this.#previewSize = file.blob?.previewSize ?? 0;
     this.#layout = new BlobLayout(this.#previewSize + this.size, file.key);
   }
 

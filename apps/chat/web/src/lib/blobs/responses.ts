@@ -2,7 +2,9 @@
 
 import { BorshError, Reader, toHex } from 'outvote-client/encoding';
 
-const [RESERVED, BLOB, STORAGE] = [30, 158, 159];
+const RESERVED = 30;
+const BLOB = 158;
+const STORAGE = 159;
 
 export type Reservation = { id: string; expiresUs: number };
 

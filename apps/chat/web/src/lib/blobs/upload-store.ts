@@ -15,7 +15,8 @@ import { uploadDatabaseName } from './upload-names.ts';
 /** Newer chunks without a record may belong to a tab that is still encrypting. */
 const ORPHAN_MS = 60 * 60 * 1_000;
 /** Where Web Locks are missing: how long a tab's lease lasts, and how often it is renewed. */
-const [LEASE_MS, RENEW_MS] = [6_000, 1_000];
+const LEASE_MS = 6_000;
+const RENEW_MS = 1_000;
 
 /** A file and its message, as the user sends them. */
 export type OutgoingFile = {
@@ -67,7 +68,9 @@ export class UploadStore {
     this.#latestMs = Math.max(Date.now(), this.#latestMs + 1);
     const id = `${this.#latestMs}-${randomHex(8)}`;
     const about = { ...file, id, device: this.#device, room, size: data.size, key: isEncrypted ? randomHex(32) : undefined };
-    const [layout, plaintext, digests] = [layoutOf(about), new Blob([file.preview as BlobPart, data]), [] as Uint8Array[]];
+    const layout = layoutOf(about);
+    const plaintext = new Blob([file.preview as BlobPart, data]);
+    const digests = [] as Uint8Array[];
     try {
       for (let number = 0; number < layout.count; number += 1) {
         signal?.throwIfAborted();

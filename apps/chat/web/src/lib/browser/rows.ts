@@ -87,7 +87,8 @@ export class Rows {
   /** Returns the position of the last row that starts at or above this offset. */
   at(height: number): number {
     const { length } = this.#rows;
-    let [place, left] = [0, height];
+    let place = 0;
+    let left = height;
     for (let step = 2 ** Math.floor(Math.log2(length || 1)); step >= 1; step /= 2) {
       const sum = this.#sums[place + step] ?? Infinity;
       if (place + step <= length && sum <= left) {
@@ -101,7 +102,8 @@ export class Rows {
 
 /** Returns the position at which the rows from this index on begin, by binary search. */
 export function startOf(rows: readonly Row[], index: number): number {
-  let [low, high] = [0, rows.length];
+  let low = 0;
+  let high = rows.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((rows[middle]?.below ?? rows[middle]?.index ?? 0) < index) {

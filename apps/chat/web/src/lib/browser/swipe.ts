@@ -25,7 +25,8 @@ export class Swipe {
   }
 
   move(x: number, y: number): void {
-    const [right, down] = [x - this.#from[0], y - this.#from[1]];
+    const right = x - this.#from[0];
+    const down = y - this.#from[1];
     if (this.kind === 'rest' && Math.hypot(right, down) > SLACK) {
       this.kind = right > 2 * Math.abs(down) ? 'pull' : 'other';
     }

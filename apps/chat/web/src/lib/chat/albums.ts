@@ -33,7 +33,8 @@ export function withAlbums(items: readonly Item[], firstNew: number | null): rea
   const rows: Row[] = [];
   let album: Photo[] = [];
   for (const item of items) {
-    const [first, last] = [album[0], album.at(-1)];
+    const first = album[0];
+    const last = album.at(-1);
     const isDivided = firstNew !== null && last !== undefined && last.index < firstNew && firstNew <= item.index;
     if (first && last && isPhoto(item) && continues(last, item) && !isDivided && album.length < MAX_PHOTOS) {
       album.push(item);

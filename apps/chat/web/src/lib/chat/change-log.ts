@@ -34,7 +34,8 @@ export class ChangeLog {
   #covered: Span[] = [];
 
   constructor(source: ChatSource, room: string) {
-    [this.#source, this.#room] = [source, room];
+    this.#source = source;
+    this.#room = room;
   }
 
   /** The known changes of an entry, followed by the deletion notes of those changes. */

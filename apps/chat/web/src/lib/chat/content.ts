@@ -127,8 +127,14 @@ const TEXT_FIELDS = {
 const FILE_FIELDS = { key: (reader: Reader) => reader.option(key) ?? undefined, nick };
 
 function readBlobFile(reader: Reader): File {
-  const [file, secret, previewSize, size] = [toHex(reader.fixed(BLOB_ID_BYTES)), reader.option(key), reader.u32(), reader.u32()];
-  const [name, media, width, height] = [text(reader), text(reader), reader.u16(), reader.u16()];
+  const file = toHex(reader.fixed(BLOB_ID_BYTES));
+  const secret = reader.option(key);
+  const previewSize = reader.u32();
+  const size = reader.u32();
+  const name = text(reader);
+  const media = text(reader);
+  const width = reader.u16();
+  const height = reader.u16();
   const blob = { previewSize, durationMs: reader.u32(), waveform: reader.blob(MAX_BYTES).slice(0, MAX_WAVEFORM_LEVELS) };
   const rest = { text: text(reader), reply: reader.option(number), originalTimeUs: reader.option(number) };
   return { kind: 'file', file, size, name, media, width, height, blob, ...rest, ...(secret !== null && { key: secret }) };
@@ -150,8 +156,12 @@ function read(kind: number, reader: Reader): Content {
     case 2:
       return { kind: 'reaction', index: number(reader), symbol: text(reader), isOn: reader.bool() };
     case 3: {
-      const [file, size] = [toHex(reader.fixed(32)), reader.u32()];
-      const [name, media, width, height] = [text(reader), text(reader), reader.u16(), reader.u16()];
+      const file = toHex(reader.fixed(32));
+      const size = reader.u32();
+      const name = text(reader);
+      const media = text(reader);
+      const width = reader.u16();
+      const height = reader.u16();
       const rest = { text: text(reader), reply: reader.option(number), originalTimeUs: reader.option(number) };
       return {
         kind: 'file',

@@ -52,8 +52,10 @@ export function readPosted(answer: Uint8Array): Posted | null {
       return null;
     }
     const room = reader.string(MAX_ROOM_BYTES);
-    const [index, sequence] = [Number(reader.u64()), reader.u64()];
-    const [position, timeUs] = [reader.u32(), reader.u64()];
+    const index = Number(reader.u64());
+    const sequence = reader.u64();
+    const position = reader.u32();
+    const timeUs = reader.u64();
     reader.end();
     return { room, index, sequence, position, timeUs };
   } catch {

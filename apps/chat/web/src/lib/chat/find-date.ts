@@ -7,7 +7,8 @@ import type { ChatSource } from './source.ts';
 import { DELAYED_US } from './timeline.ts';
 
 /** Positions sampled in parallel per round, and entries read at each, as not all are messages. */
-const [SAMPLES, SAMPLE_ENTRIES] = [6, 4];
+const SAMPLES = 6;
+const SAMPLE_ENTRIES = 4;
 /** A span of this many entries is read completely. */
 const LAST_SPAN = 100;
 
@@ -47,7 +48,8 @@ async function afterDelayed(source: ChatSource, room: string, { from, end }: Spa
  * message counts with its original time, which has no time zone and is stored as UTC.
  */
 export async function findDate(source: ChatSource, room: string, within: Span, day: string): Promise<number> {
-  const [localUs, importedUs] = [startOfDayUs(day), 1_000 * Date.parse(`${day}T00:00Z`)];
+  const localUs = startOfDayUs(day);
+  const importedUs = 1_000 * Date.parse(`${day}T00:00Z`);
   const isEarlier = ({ timeUs, originalTimeUs = null }: { timeUs: number; originalTimeUs?: number | null }) =>
     originalTimeUs === null ? timeUs < localUs : originalTimeUs < importedUs;
   const isEarlierAt = async (index: number) => {
@@ -60,7 +62,8 @@ export async function findDate(source: ChatSource, room: string, within: Span, d
     const step = (end - from) / (SAMPLES + 1);
     const positions = Array.from({ length: SAMPLES }, (_, at) => from + Math.floor((at + 1) * step));
     const last = (await Promise.all(positions.map(isEarlierAt))).lastIndexOf(true);
-    [from, end] = [positions[last] ?? from, positions[last + 1] ?? end];
+    from = positions[last] ?? from;
+    end = positions[last + 1] ?? end;
   }
   const earlier = (await readSpan(source, room, { from, end })).flatMap(messageOf).findLast(isEarlier);
   return afterDelayed(source, room, { from: earlier === undefined ? from : earlier.index + 1, end: within.end }, localUs);

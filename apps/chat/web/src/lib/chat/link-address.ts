@@ -19,7 +19,8 @@ export function linkAddress(description: Json): string {
 export function replicaAddresses(description: Json): string[] {
   const file = field(description, 'committee_file');
   const lines = (typeof file === 'string' ? file : '').matchAll(/^\s*address\s*=\s*["']([\w.:[\]-]+:\d+)["']/gm);
-  const [all, own] = [Array.from(lines, ([, address = '']) => address), Number(field(description, 'me'))];
+  const all = Array.from(lines, ([, address = '']) => address);
+  const own = Number(field(description, 'me'));
   const known = [...all.slice(own), ...all.slice(0, own)].filter((address) => !address.endsWith(':0'));
   const remote = known.filter((address) => !isLocal(`http://${address}`));
   return remote.length > 0 ? remote : known;

@@ -39,7 +39,10 @@ const OPENED_MARK = /(?<=(?:^|\s)_+[^_\n]*)/y;
 /** Returns the length of the URL at the start of `rest`. Only balanced brackets are included. */
 function lengthOf(rest: string): number {
   const open: string[] = [];
-  let [length, whole, previous, hasUnspaced] = [0, 0, '', false];
+  let length = 0;
+  let whole = 0;
+  let previous = '';
+  let hasUnspaced = false;
   for (const sign of rest) {
     const isUnspaced = UNSPACED.test(sign);
     // In "…/plan明天见" the sentence continues after the URL, but "…/wiki/北京" is a single URL.
@@ -53,7 +56,8 @@ function lengthOf(rest: string): number {
     }
     length += sign.length;
     whole = open.length === 0 && (isClosing || LAST.test(sign)) ? length : whole;
-    [previous, hasUnspaced] = [sign, hasUnspaced || isUnspaced];
+    previous = sign;
+    hasUnspaced = hasUnspaced || isUnspaced;
   }
   return whole;
 }
@@ -73,7 +77,8 @@ function parsed(link: string): URL | null {
 /** Splits text into alternating plain parts and links. The links are at the odd indexes. */
 export function splitLinks(text: string): string[] {
   const pieces: string[] = [];
-  let [done, scanned] = [0, 0];
+  let done = 0;
+  let scanned = 0;
   for (const { index } of text.matchAll(START)) {
     if (index < scanned) {
       continue;

@@ -28,7 +28,8 @@ function indexOf(names: ReadonlySet<string>): Index {
   }
   const index: Index = new Map();
   for (const name of [...names].filter((name) => name !== '' && !hasTagSuffix(name))) {
-    const [spellings, lower] = [index.get(name.length) ?? new Map<string, string[]>(), name.toLowerCase()];
+    const spellings = index.get(name.length) ?? new Map<string, string[]>();
+    const lower = name.toLowerCase();
     index.set(name.length, spellings.set(lower, [...(spellings.get(lower) ?? []), name]));
   }
   indexes.set(names, index);

@@ -117,7 +117,8 @@ export class People {
 
   #set(key: string, name: string): void {
     const others = (skeleton: string) => (this.#bySkeleton.get(skeleton) ?? []).filter((other) => other !== key);
-    const [before, { skeleton }] = [this.#skeleton(this.#names.get(key) ?? name).skeleton, this.#skeleton(name)];
+    const before = this.#skeleton(this.#names.get(key) ?? name).skeleton;
+    const { skeleton } = this.#skeleton(name);
     this.#bySkeleton.set(before, others(before)).set(skeleton, [...others(skeleton), key]);
     this.#names.set(key, name);
     this.#news.value = {};

@@ -25,7 +25,8 @@ export const withoutLatest = (room: RoomInfo): RoomInfo => ({
 
 /** Returns the room as changed by `entries`, which begin with its newest message. */
 export function withLaterChanges(room: RoomInfo, entries: readonly Entry[]): RoomInfo {
-  const [{ latest }, timeline] = [room, new Timeline()];
+  const { latest } = room;
+  const timeline = new Timeline();
   entries.forEach((entry) => timeline.take(entry));
   const item = latest && timeline.item(latest.index);
   if (latest === null || item?.kind !== 'message') {

@@ -150,7 +150,8 @@ export function encodeQuery(query: Query): Uint8Array {
  * The variant number of a replica-signed query, and the size of the replica ID, time and signature
  * that precede its inner query.
  */
-const [REPLICA_SIGNED, REPLICA_SIGNATURE_BYTES] = [30, 2 + 8 + 64];
+const REPLICA_SIGNED = 30;
+const REPLICA_SIGNATURE_BYTES = 2 + 8 + 64;
 
 /** Returns true if `asked` is exactly `query`, wrapped in a replica's own signature. */
 export function isReplicaSigned(asked: Uint8Array, query: Uint8Array): boolean {

@@ -76,7 +76,9 @@ export function readEntries(answer: Uint8Array, room: string): EntryPage {
 
 /** Decodes the description of a room that is the same for all users. */
 function view(reader: Reader): RoomInfo {
-  const [name, access, { key: owner }] = [text(reader), oneOf(ACCESS, reader), named(reader)];
+  const name = text(reader);
+  const access = oneOf(ACCESS, reader);
+  const { key: owner } = named(reader);
   const sizes = { createdUs: number(reader), nextIndex: number(reader), members: number(reader) };
   return {
     name,
@@ -97,7 +99,8 @@ function summary(reader: Reader): RoomInfo {
   const head = { name: text(reader), access: oneOf(ACCESS, reader), direct: reader.option(named) };
   const sizes = { createdUs: number(reader), nextIndex: number(reader), members: number(reader), role: reader.option(role) };
   reader.fixed(16); // Skip the end times of the user's mute and ban.
-  const [owners, moderators] = [reader.list(LIMITS, named), reader.list(LIMITS, named)];
+  const owners = reader.list(LIMITS, named);
+  const moderators = reader.list(LIMITS, named);
   return {
     ...head,
     ...sizes,
@@ -125,7 +128,8 @@ const PLAIN = { role: 'member', mutedUntilUs: 0, bannedUntilUs: 0 } as const;
 const member = (reader: Reader) => ({ ...named(reader), sinceUs: number(reader) });
 
 function personInRoom(reader: Reader): Person {
-  const [person, may] = [named(reader), role(reader)];
+  const person = named(reader);
+  const may = role(reader);
   reader.u64(); // Skip the time at which the person joined.
   return { ...PLAIN, ...person, role: may, mutedUntilUs: number(reader) };
 }

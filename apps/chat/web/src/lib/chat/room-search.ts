@@ -64,12 +64,16 @@ export class RoomSearch {
   readonly #strings = new Map<string, string>();
 
   constructor(source: ChatSource, room: string, nextIndex: number, query: string, budget: Budget) {
-    [this.#source, this.room, this.#query, this.#budget] = [source, room, query, budget];
+    this.#source = source;
+    this.room = room;
+    this.#query = query;
+    this.#budget = budget;
     this.start = this.from = this.end = nextIndex;
   }
 
   setQuery(query: string): void {
-    [this.#query, this.#uncachedMatches] = [query, 0];
+    this.#query = query;
+    this.#uncachedMatches = 0;
     Object.assign(this, this.#cacheEnd);
     this.matches.clear();
     for (const message of this.#cache.values()) {
@@ -87,7 +91,8 @@ export class RoomSearch {
   /** Searches up to two more pages, which are requested together, but nothing below `limit`. */
   async readOlder(limit: number): Promise<void> {
     const end = this.from;
-    const [from, middle] = [Math.max(limit, end - 2 * MAX_PAGE), Math.max(limit, end - MAX_PAGE)];
+    const from = Math.max(limit, end - 2 * MAX_PAGE);
+    const middle = Math.max(limit, end - MAX_PAGE);
     const entries = (await Promise.all([this.#read(from, middle), this.#read(middle, end)])).flat();
     if (this.from !== end) {
       return; // The query has changed, and the search continues from the end of the cache.

@@ -195,11 +195,14 @@ export class ChatSource {
    * `null` if verification fails.
    */
   async verifyPushed(json: Json, from: Origin): Promise<(answers.EntryPage & { room: string; block: number }) | null> {
-    const [room, after, limit] = [field(json, 'room'), count(field(json, 'after')), count(field(json, 'limit'))];
+    const room = field(json, 'room');
+    const after = count(field(json, 'after'));
+    const limit = count(field(json, 'limit'));
     if (typeof room !== 'string' || room.length > MAX_NAME_CHARACTERS || limit === null || limit > MAX_ROOMS) {
       return null;
     }
-    const [before, asked] = [count(field(json, 'before')), field(json, 'asked')];
+    const before = count(field(json, 'before'));
+    const asked = field(json, 'asked');
     const range = { limit, ...(after === null ? {} : { after }), ...(before === null ? {} : { before }) };
     const query = encodeQuery({ kind: 'entries', room, ...range });
     // Under access control, the replica signs the query with its own key.
@@ -352,7 +355,8 @@ export class ChatSource {
    * than the message refers to.
    */
   async file(room: string, author: string, file: string): Promise<Uint8Array> {
-    const [parts, hasher] = [[] as Uint8Array[], sha256.create()];
+    const parts = [] as Uint8Array[];
+    const hasher = sha256.create();
     for (let from: number | null = 0; from !== null;) {
       const query = await this.#sign({ kind: 'file', room, author, file, from });
       const { data, next } = answers.readFile(await this.#queryClient.ask(query, FILE_HEDGE_MS));

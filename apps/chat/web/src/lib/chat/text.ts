@@ -8,7 +8,8 @@ const MAX_LINES = 20;
  */
 const MAX_CHARACTERS = 2_000;
 /** The length of a search excerpt, and the number of its characters that precede the match. */
-const [MAX_LISTED, MAX_BEFORE] = [160, 30];
+const MAX_LISTED = 160;
+const MAX_BEFORE = 30;
 
 /** Returns the beginning of a long text, or the whole text if it is short enough. */
 export function beginning(text: string): string {

@@ -42,7 +42,8 @@ export function shownTitle({ people, rooms }: Naming, room: Pick<RoomInfo, 'name
   if (room.direct !== null) {
     return people.shown(room.direct.key, room.direct.name);
   }
-  const [title, plain] = [titleOf(room, rooms.appearances.of(room.name)), titleOf(room)];
+  const title = titleOf(room, rooms.appearances.of(room.name));
+  const plain = titleOf(room);
   if (room.access === 'public' && privateTitles(rooms).has(likenessOf(title))) {
     return `Public room: ${title}`;
   }

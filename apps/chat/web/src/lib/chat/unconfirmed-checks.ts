@@ -104,7 +104,8 @@ export class Checks {
 
   async #nextNonce(device: string, room: string): Promise<number> {
     const chat = this.#chat;
-    const [mark, keys] = [await chat.cluster.currentBlock(), keysOf(chat.committee)];
+    const mark = await chat.cluster.currentBlock();
+    const keys = keysOf(chat.committee);
     // With `f + 1` replicas running, one liar decides the mark, and could replay an honest
     // replica's old attestation. That replica's own fresh statement shows how recent it must be.
     const executed = new Map(chat.freshStatements.map((statement) => [keys[statement.replica], statement.executed]));
@@ -161,7 +162,8 @@ export class Checks {
     if (!encryption.mayBeEncrypted(name)) {
       return content;
     }
-    const [room, message] = [encryption.room(name), readEncrypted(content)];
+    const room = encryption.room(name);
+    const message = readEncrypted(content);
     const status = await this.#once(`key ${name}`, () => room.refresh());
     if (status === null) {
       return encryption.mustBeEncrypted(name) ? null : content;

@@ -34,7 +34,11 @@ export async function fetchUnconfirmed(replicas: Replicas, origin: Origin, ownRo
 function readBody(body: Uint8Array) {
   try {
     const reader = new Reader(body);
-    const [session, nonce, count, hasAuthor, isQuery] = [reader.fixed(32), reader.u64(), reader.u32(), reader.u8(), reader.u8()];
+    const session = reader.fixed(32);
+    const nonce = reader.u64();
+    const count = reader.u32();
+    const hasAuthor = reader.u8();
+    const isQuery = reader.u8();
     const payload = reader.blob(MAX_BYTES);
     reader.end();
     return count === 1 && hasAuthor === 0 && isQuery === 0 ? { session, nonce: Number(nonce), payload } : null;
@@ -52,7 +56,8 @@ function readBody(body: Uint8Array) {
  */
 export async function readUnconfirmed(hex: string, clientDomain: Uint8Array): Promise<UnconfirmedRequest | 'forged' | null> {
   const bytes = fromHex(hex) ?? new Uint8Array();
-  const [body, signature] = [bytes.subarray(0, -SIGNATURE_BYTES), bytes.subarray(-SIGNATURE_BYTES)];
+  const body = bytes.subarray(0, -SIGNATURE_BYTES);
+  const signature = bytes.subarray(-SIGNATURE_BYTES);
   const request = readBody(body);
   if (request === null) {
     return null;
@@ -61,7 +66,8 @@ export async function readUnconfirmed(hex: string, clientDomain: Uint8Array): Pr
   if (!isUsableKey(session) || !(await isValid(session, signingBytes(clientDomain, Kind.Request, digest(body)), signature))) {
     return 'forged';
   }
-  const [device, written] = [toHex(session), decodeWritten(payload)];
+  const device = toHex(session);
+  const written = decodeWritten(payload);
   const named = (withdrawal: number) => ({ withdrawal, withdrawalId: `${device}/${withdrawal}` });
   if (written !== null && written.blob === undefined) {
     const { room, notify, content } = written;

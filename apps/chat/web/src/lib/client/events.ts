@@ -19,7 +19,8 @@ const SILENCE_MS = 3_000;
 /**
  * The retry pause and silence timeout for an idle stream, which gets statements every 30 seconds.
  */
-const [IDLE_RETRY_MS, IDLE_SILENCE_MS] = [5_000, 40_000];
+const IDLE_RETRY_MS = 5_000;
+const IDLE_SILENCE_MS = 40_000;
 /**
  * The maximum number of events of one kind that are delivered per second. The web app queries for
  * any data that it misses.
@@ -85,9 +86,11 @@ export class Events {
     // same data.
     source.onerror = () => this.#leave(origin);
     for (const kind of KINDS) {
-      let [second, count] = [0, 0];
+      let second = 0;
+      let count = 0;
       source.addEventListener(kind, (event) => {
-        const [now, data] = [Math.floor(performance.now() / 1_000), String((event as MessageEvent).data)];
+        const now = Math.floor(performance.now() / 1_000);
+        const data = String((event as MessageEvent).data);
         [second, count] = [now, now === second ? count + 1 : 1];
         if (count > FLOOD || data.length > MAX_ANSWER_BYTES) {
           this.#leave(origin);

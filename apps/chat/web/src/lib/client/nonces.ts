@@ -23,7 +23,8 @@ export function signedNonce(
     .first(async (origin) => {
       const response = await replicas.getFrom(origin, `/api/v1/nonces/${session}${access}`);
       for (const { key, facts } of await attestedIn(response, 'next-nonce', committee)) {
-        const [nonce, sequence] = [count(field(facts, 'next_nonce')), count(field(facts, 'sequence')) ?? -1];
+        const nonce = count(field(facts, 'next_nonce'));
+        const sequence = count(field(facts, 'sequence')) ?? -1;
         const isRecent = sequence >= (typeof mark === 'number' ? mark : mark(key));
         if (nonce !== null && isRecent && field(facts, 'session') === session && keysOf(committee).includes(key)) {
           const agreeing = (signers.get(nonce) ?? new Map<string, number>()).set(key, sequence);

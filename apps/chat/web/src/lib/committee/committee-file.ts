@@ -38,7 +38,8 @@ export function committeeFile(committee: Committee, description: Json, profiles:
   const handovers = listIn(field(description, 'handovers'), Infinity).map(bytesIn);
   const proofs = listIn(field(description, 'borders'), committee.past.length).map(bytesIn);
   const members = committee.members.flatMap(({ consensusKey, linkKey }, id) => {
-    const [profile, claimed] = [profiles[toHex(consensusKey)], listIn(field(description, 'members'), committee.n)[id]];
+    const profile = profiles[toHex(consensusKey)];
+    const claimed = listIn(field(description, 'members'), committee.n)[id];
     const name = profile?.name === field(claimed, 'name') ? plainName(profile?.name ?? '') : '';
     // An offline member has no profile. Its unsigned address is safe to use, because connections
     // are authenticated with the link key.

@@ -71,7 +71,8 @@ export async function signChangeRequest(
   machine: number,
   nowMs = Date.now(),
 ) {
-  const [request, timeUs] = [JSON.stringify(wanted), nowMs * 1_000];
+  const request = JSON.stringify(wanted);
+  const timeUs = nowMs * 1_000;
   const key = committee.members[machine]?.consensusKey ?? new Uint8Array();
   const statement = digest(
     utf8("outvote owner's wish"),

@@ -84,7 +84,8 @@ async function approvers(approvals: Json | undefined, id: Uint8Array, committee:
 async function nameOf(key: Uint8Array, signers: Uint8Array[], addresses: Json[], committee: Committee): Promise<string> {
   for (const signer of signers) {
     const signed = addresses.find((one) => textIn(field(one, 'body')).startsWith(toHex(key) + toHex(signer)));
-    const [body, signature] = [bytesIn(field(signed, 'body')), bytesIn(field(signed, 'signature'))];
+    const body = bytesIn(field(signed, 'body'));
+    const signature = bytesIn(field(signed, 'signature'));
     const address = decode(body, readAddress);
     if (address && (await isValid(signer, signingBytes(committee.clientDomain, Kind.Address, digest(body)), signature))) {
       return plainName(address.name);
@@ -95,7 +96,8 @@ async function nameOf(key: Uint8Array, signers: Uint8Array[], addresses: Json[],
 
 async function check(reported: Json, addresses: Json[], committee: Committee, nowMs: number): Promise<PendingChange[]> {
   const bytes = bytesIn(field(reported, 'change'));
-  const [change, id] = [decode(bytes, readChange), digest(bytes)];
+  const change = decode(bytes, readChange);
+  const id = digest(bytes);
   if (change?.mode === undefined || change.expiresUs <= nowMs * 1_000) {
     return [];
   }

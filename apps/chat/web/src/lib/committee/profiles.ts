@@ -45,7 +45,9 @@ export async function withProfiles(known: () => Profiles, response: Json, commit
     const texts = (name: string) => listIn(field(facts, name), MAX_ADDRESSES).map(textIn);
     const timeUs = count(field(facts, 'time_us')) ?? 0;
     if (timeUs >= (all[key]?.timeUs ?? 0)) {
-      const [name, address, http] = [text('name'), text('address'), text('http')];
+      const name = text('name');
+      const address = text('address');
+      const http = text('http');
       all[key] = { timeUs, name, address, http, pages: texts('pages'), hosts: texts('hosts') };
     }
   }
@@ -78,9 +80,12 @@ export function plainName(name: string): string {
  * `NO_REPLICA_ID` unless that member signed `here`, the address of this web app.
  */
 export function confirmed(description: Json, committee: Committee, profiles: Profiles, here: string): Json {
-  const [keys, claimed] = [keysOf(committee), listIn(field(description, 'members'), committee.n)];
+  const keys = keysOf(committee);
+  const claimed = listIn(field(description, 'members'), committee.n);
   const members = keys.map((key, id) => {
-    const [profile, name, http] = [profiles[key], field(claimed[id], 'name'), field(claimed[id], 'http')];
+    const profile = profiles[key];
+    const name = field(claimed[id], 'name');
+    const http = field(claimed[id], 'http');
     return {
       id: BigInt(id),
       name: profile !== undefined && name === profile.name ? plainName(profile.name) : '',

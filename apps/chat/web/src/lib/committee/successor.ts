@@ -36,7 +36,8 @@ const storedDescription = () => parseJson(new Pins(localStorage).getItem(DESCRIP
 /** Returns the committees of the clusters that the pinned one provably claims to continue. */
 function ancestorsOf(pinned: Committee): Committee[] {
   const stored = storedDescription();
-  const [listed, hex] = [handoversIn(stored), field(stored, 'first_committee')];
+  const listed = handoversIn(stored);
+  const hex = field(stored, 'first_committee');
   const first = (pinned.epoch > 0n && typeof hex === 'string' && fromHex(hex)) || pinned.bytes;
   const proven = areEqual(decodeCommittee(first).digest, pinned.cluster) ? clustersBefore(listed, first).length : 0;
   return listed.slice(0, proven).map((bytes) => decodeCommittee(readHandover(bytes).committee));
@@ -66,7 +67,8 @@ export function successionIn(description: Json, pinned: Committee, shown: Commit
   if (handover === undefined || handover.approvals.length > 0) {
     return null;
   }
-  const [lastBlock, seen] = [Number(handover.sequence), lastSeen(toHex(pinned.cluster))];
+  const lastBlock = Number(handover.sequence);
+  const seen = lastSeen(toHex(pinned.cluster));
   return {
     lastBlock,
     timeMs: Number(handover.timeUs / 1_000n),

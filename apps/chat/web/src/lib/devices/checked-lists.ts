@@ -24,7 +24,8 @@ export class CheckedLists {
 
   /** `clusters` are the IDs of this cluster and its predecessors. */
   constructor(source: Pick<ChatSource, 'ask'>, clusters: readonly string[]) {
-    [this.#source, this.#clusters] = [source, clusters];
+    this.#source = source;
+    this.#clusters = clusters;
     this.#pins = new Pins(clusters[0] ?? '');
   }
 

@@ -16,7 +16,9 @@ const OFFER_LETTERS = 12;
  * A recovery code consists of random letters, a marker and a checksum. These are the end offsets of
  * the three parts.
  */
-const [RANDOM_LETTERS, SECRET_LETTERS, RECOVERY_LETTERS] = [22, 26, 28];
+const RANDOM_LETTERS = 22;
+const SECRET_LETTERS = 26;
+const RECOVERY_LETTERS = 28;
 const GROUP = 4;
 
 const letter = (byte: number) => BASE32_ALPHABET.charAt(byte % BASE32_ALPHABET.length);
@@ -36,7 +38,8 @@ export const secondOfferKey = (code: string): Signer => ticketOf(derive(code, 'o
 /** Reads the code from typed or pasted text: the code itself, its link, or the `join` command. */
 export function readOfferCode(typed: string): string | null {
   const text = normalized(typed);
-  const [words, fragments] = [wordsOf(text), text.split('#').slice(1).map(wordsOf)];
+  const words = wordsOf(text);
+  const fragments = text.split('#').slice(1).map(wordsOf);
   const candidates = [
     // The source text of a mail has `=3D` for `=`.
     ...fragments.flatMap((fragment) => ['device', 'device3d'].map((prefix) => after(prefix, fragment, OFFER_LETTERS))),

@@ -96,7 +96,8 @@ function isWellFormed({ keys }: DeviceListState, list: DeviceList): boolean {
  * the set of keys without restoring a revoked one.
  */
 function isEnough(state: DeviceListState, signer: DeviceRecord, list: DeviceList): boolean {
-  const [named, listed] = [keysOf(list), listedIn(state)];
+  const named = keysOf(list);
+  const listed = listedIn(state);
   const restoresRevoked = named.some((key) => (state.keys.get(key)?.revocation ?? null) !== null);
   const isSame = named.length === listed.length && listed.every(({ key }) => named.includes(key));
   return signer.revocation === null && !restoresRevoked && !isSame;
@@ -108,7 +109,8 @@ function isEnough(state: DeviceListState, signer: DeviceRecord, list: DeviceList
  */
 function checkStep(state: DeviceListState, { list, signer, second, timeUs }: Step): number | null | 'refused' {
   const { keys } = state;
-  const [one, other] = [keys.get(signer), second === null ? null : keys.get(second)];
+  const one = keys.get(signer);
+  const other = second === null ? null : keys.get(second);
   if (one === undefined || other === undefined || !isWellFormed(state, list)) {
     return 'refused';
   }
@@ -139,7 +141,8 @@ export function after(state: DeviceListState, step: Step): DeviceListState | nul
   if (age === 'refused') {
     return null;
   }
-  const [keys, listed] = [new Map(state.keys), listedIn(state)];
+  const keys = new Map(state.keys);
+  const listed = listedIn(state);
   const isOnlyDevice =
     listed.every(({ key, isCode }) => isCode || key === signer) && listed.some(({ key, isCode }) => !isCode && key === signer);
   for (const known of listed) {

@@ -15,7 +15,8 @@ export type DeviceList = { number: number; previous: string; devices: readonly L
 
 export const [MAX_DEVICES, MAX_CODES, MAX_LABEL_BYTES] = [8, 2, 64];
 export const NO_KEY = new Uint8Array(32);
-const [SET_ENCRYPTION_KEY, SET_DEVICES] = [8, 11];
+const SET_ENCRYPTION_KEY = 8;
+const SET_DEVICES = 11;
 
 export const bytesOf = (hex: string): Uint8Array => fromHex(hex) ?? new Uint8Array();
 

@@ -114,7 +114,9 @@ export class DeviceChain {
       throw new DeviceChainError('other-person');
     }
     const next = new DeviceChain(this.person);
-    [next.#state, next.#history, next.#codeUses] = [this.#state, this.#history, this.#codeUses];
+    next.#state = this.#state;
+    next.#history = this.#history;
+    next.#codeUses = this.#codeUses;
     for (const list of response.lists) {
       await next.#takeList(list, clusters);
     }
@@ -151,14 +153,16 @@ export class DeviceChain {
       ];
     }
     const past = { id, keys: new Set(keysOf(list)), signed: second === null ? [signed] : [signed, second] };
-    [this.#state, this.#history] = [standing, [...this.#history, past]];
+    this.#state = standing;
+    this.#history = [...this.#history, past];
   }
 
   /**
    * K6: an encryption key can be replaced only by its own device, and never by an older version.
    */
   async #takeEncryptionKey(signed: SignedOperation, clusters: readonly string[]): Promise<void> {
-    const [announced, device] = [readEncryptionKey(signed.payload), this.ever.get(signed.author)];
+    const announced = readEncryptionKey(signed.payload);
+    const device = this.ever.get(signed.author);
     if (announced === null || device === undefined || device.isCode) {
       throw new DeviceChainError('false-key');
     }

@@ -14,7 +14,8 @@ export type PinSet = readonly (Pin & { index: number })[];
 export const PINS_PER_ENTRY = 100;
 /** A pin is written again once this many entries follow it. A new device reads twice as many. */
 const REPEAT_AFTER = 500;
-const [ROOM, NAME] = [3, 4];
+const ROOM = 3;
+const NAME = 4;
 const MAX_BYTES = 16 * 1024;
 
 export function encodePins(pins: readonly Pin[]): Uint8Array {
@@ -27,10 +28,12 @@ export function encodePins(pins: readonly Pin[]): Uint8Array {
 
 /** Decodes the pins in a notebook entry, stopping at the first note of another kind. */
 export function pinsIn(content: Uint8Array): Pin[] {
-  const [reader, pins] = [new Reader(content), [] as Pin[]];
+  const reader = new Reader(content);
+  const pins = [] as Pin[];
   try {
     for (let left = reader.u8() === NOTEBOOK ? reader.u32() : 0; left > 0; left -= 1) {
-      const [kind, text] = [reader.u8(), reader.string(MAX_BYTES)];
+      const kind = reader.u8();
+      const text = reader.string(MAX_BYTES);
       if (kind === ROOM) {
         pins.push({ kind: 'room', room: text, number: Number(reader.u64()), id: toHex(reader.fixed(32)) });
       } else if (kind === NAME) {

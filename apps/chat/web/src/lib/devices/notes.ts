@@ -48,7 +48,8 @@ export function linesOf(notes: readonly Note[]): Uint8Array[] {
 }
 
 function read(reader: Reader): Note {
-  const [kind, room] = [reader.u8(), reader.string(MAX_BYTES)];
+  const kind = reader.u8();
+  const room = reader.string(MAX_BYTES);
   switch (kind) {
     case 0:
       return { kind: 'read', room, next: Number(reader.u64()) };
@@ -63,7 +64,8 @@ function read(reader: Reader): Note {
 
 /** Decodes the notes in a message, stopping at the first one that this version cannot read. */
 export function notesIn(content: Uint8Array): Note[] {
-  const [reader, notes] = [new Reader(content), [] as Note[]];
+  const reader = new Reader(content);
+  const notes = [] as Note[];
   try {
     for (let left = reader.u8() === NOTEBOOK ? reader.u32() : 0; left > 0; left -= 1) {
       notes.push(read(reader));

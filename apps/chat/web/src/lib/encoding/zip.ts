@@ -60,10 +60,12 @@ export type ZipEntry = { name: string; content: string | Uint8Array | { data: Bl
  * exceed 4 GB.
  */
 export function zip(files: readonly ZipEntry[]): (Uint8Array | Blob)[] {
-  const [parts, directory]: [(Uint8Array | Blob)[], Uint8Array[]] = [[], []];
+  const parts: (Uint8Array | Blob)[] = [];
+  const directory: Uint8Array[] = [];
   let at = 0;
   for (const { name, content } of files) {
-    const [called, body] = [utf8(name), typeof content === 'string' ? utf8(content) : content];
+    const called = utf8(name);
+    const body = typeof content === 'string' ? utf8(content) : content;
     const [data, size, checksum] =
       'checksum' in body ? [body.data, body.data.size, body.checksum] : [body, body.length, crc32(body)];
     const about = [

@@ -50,7 +50,8 @@ export function withVerifiedNames(people: People, entries: readonly Entry[], roo
     return people.corrected(key, name);
   };
   return entries.map((entry) => {
-    const [author, note] = [corrected(entry.key, entry.author), kindOf(entry) === CHANGED ? decodeContent(entry.content) : null];
+    const author = corrected(entry.key, entry.author);
+    const note = kindOf(entry) === CHANGED ? decodeContent(entry.content) : null;
     if (note?.kind !== 'changed' || !people.contradicts(note.person, note.name)) {
       return author === entry.author ? entry : { ...entry, author };
     }
@@ -85,7 +86,9 @@ export async function decryptWithKnownKeys(
   entries: readonly Entry[],
 ): Promise<Entry[]> {
   for (;;) {
-    const [count, known, opened] = [room.keys.size, numbersOf(room), [] as Entry[]];
+    const count = room.keys.size;
+    const known = numbersOf(room);
+    const opened = [] as Entry[];
     while (opened.length < entries.length) {
       await (opened.length > 0 ? nextTask() : undefined);
       const some = entries.slice(opened.length, opened.length + atOnce());

@@ -62,7 +62,8 @@ export class Keyring {
   keep(checked: VerifiedRoster): Promise<boolean> {
     return transact(['keys'], 'readwrite', async (store, wait) => {
       const stored = (await wait<VerifiedRoster | undefined>(store('keys').get(this.#checked))) ?? unsealed(checked.room);
-      const [isContinued, lead] = [agree(stored, checked), checked.rotations.length - stored.rotations.length];
+      const isContinued = agree(stored, checked);
+      const lead = checked.rotations.length - stored.rotations.length;
       if (isContinued && (lead > 0 || (lead === 0 && stored.names === undefined))) {
         await wait(store('keys').put(checked, this.#checked));
       }

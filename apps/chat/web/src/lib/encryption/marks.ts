@@ -70,7 +70,8 @@ export class Marks {
   set(room: string, change: Mark = {}): void {
     if (this.of(room) === null || Object.keys(change).length > 0) {
       // Another tab may have stored something newer that this one has not heard of yet.
-      const [known, stored] = [{ ...this.of(room), ...change }, readSetting(this.#prefix + room) as Mark | null];
+      const known = { ...this.of(room), ...change };
+      const stored = readSetting(this.#prefix + room) as Mark | null;
       const mark = { ...known, ...stored, ...change };
       for (const { title, since } of [known, stored ?? {}]) {
         Object.assign(

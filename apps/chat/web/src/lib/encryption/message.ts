@@ -72,7 +72,10 @@ export async function open(
     return null;
   }
   const reader = new Reader(plain);
-  const [device, signature, length, rest] = [reader.fixed(32), reader.fixed(64), reader.u32(), reader.rest()];
+  const device = reader.fixed(32);
+  const signature = reader.fixed(64);
+  const length = reader.u32();
+  const rest = reader.rest();
   const content = rest.subarray(0, length);
   const inner = content[0] ?? FIRST_NOTE;
   const isPadded = length <= MAX_CONTENT_BYTES && rest.length === padded(length) && rest.subarray(length).every((byte) => !byte);

@@ -188,12 +188,14 @@ export class RoomDecryptor implements Decryptor {
     if (!this.marks.exists(this.notebook)) {
       return found;
     }
-    let [at, isLocked] = [after < 0 ? Math.max(0, (await read({ limit: 1 })).nextIndex - FIRST_NOTES) - 1 : after, false];
+    let at = after < 0 ? Math.max(0, (await read({ limit: 1 })).nextIndex - FIRST_NOTES) - 1 : after;
+    let isLocked = false;
     for (let isMore = true; isMore;) {
       const { entries, nextIndex } = await read({ after: at, limit: MAX_ROOMS });
       for (const { index, content, secret, locked } of entries) {
         isLocked ||= locked !== undefined;
-        [at, found.last] = [index, isLocked ? found.last : index];
+        at = index;
+        found.last = isLocked ? found.last : index;
         if (secret !== undefined && bytesOf(content)[0] === NOTEBOOK) {
           found.contents.push(bytesOf(content));
           found.indices.push(index);

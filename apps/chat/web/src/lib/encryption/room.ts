@@ -63,7 +63,9 @@ export class EncryptedRoom {
   readonly #shares = { opened: 0, count: 0 };
 
   constructor(chat: RoomContext, name: string, onKeys: () => void) {
-    [this.#chat, this.name, this.#onKeys] = [chat, name, onKeys];
+    this.#chat = chat;
+    this.name = name;
+    this.#onKeys = onKeys;
     this.#checked = cell(unsealed(name));
     this.#keyring = new Keyring(toHex(chat.committee.cluster), chat.device, name);
   }
@@ -245,10 +247,12 @@ export class EncryptedRoom {
   async #takeRotations(checked: VerifiedRoster): Promise<VerifiedRoster> {
     const { device, people, encryption } = this.#chat;
     const rotations = await this.#rotations(checked.rotations.length, device);
-    const [secrets, found] = [await this.#secrets(), [] as Numbered[]];
+    const secrets = await this.#secrets();
+    const found = [] as Numbered[];
     try {
       for (const rotation of rotations) {
-        const [next, { entries }] = [await take(checked, rotation, encryption.devices.listOf), rotation.step];
+        const next = await take(checked, rotation, encryption.devices.listOf);
+        const { entries } = rotation.step;
         this.#pinFounder(next);
         if (!agree(next, this.checked)) {
           throw new VerificationError('fork');
@@ -275,7 +279,8 @@ export class EncryptedRoom {
 
   /** K11, K14: checks that this browser made the newest rotation, which its key has signed. */
   async #checkOwn({ rotations }: VerifiedRoster): Promise<void> {
-    const [own, { marks }] = [rotations.at(-1), this.#chat.encryption];
+    const own = rotations.at(-1);
+    const { marks } = this.#chat.encryption;
     if (own !== undefined && !(await this.#keyring.knows(own.id))) {
       own.isByCopy = true;
     } else if (rotations.length === 1) {

@@ -53,7 +53,9 @@ export type VerifiedRoster = Roster & {
 type May = Map<string, { firstKey: number; list: number }>;
 type AdmissionState = { may: May; open: Set<string>; made: Map<string, Link> };
 
-const [CREATE_TICKET, REDEEM_TICKET, ADMIT] = [9, 10, 13];
+const CREATE_TICKET = 9;
+const REDEEM_TICKET = 10;
+const ADMIT = 13;
 const MAX_BYTES = 1 << 16;
 
 export const unsealed = (room: string): VerifiedRoster => ({
@@ -81,13 +83,16 @@ function must(isSo: boolean, otherwise: string): asserts isSo {
 /** Decodes an operation that admits a person, creates an invitation link or redeems one. */
 function readAdmission(payload: Uint8Array) {
   const reader = new Reader(payload);
-  const [key, text, number] = [() => toHex(reader.fixed(32)), () => reader.string(MAX_BYTES), () => Number(reader.u64())];
+  const key = () => toHex(reader.fixed(32));
+  const text = () => reader.string(MAX_BYTES);
+  const number = () => Number(reader.u64());
   try {
     const kind = reader.u8();
     if (kind === ADMIT) {
       return { kind: 'admit', room: text(), previous: key(), person: key(), list: reader.u32(), firstKey: number() } as const;
     } else if (kind === CREATE_TICKET) {
-      const [link, target] = [key(), reader.u8()];
+      const link = key();
+      const target = reader.u8();
       return target === 0
         ? ({ kind: 'link', link, room: text(), previous: key(), firstKey: number(), uses: reader.u16() } as const)
         : null;

@@ -47,7 +47,9 @@ export function readTitle(content: Uint8Array): Title | null {
   }
   try {
     const reader = new Reader(content.subarray(1));
-    const [number, title, sign] = [reader.u32(), reader.string(MAX_TITLE_BYTES), reader.string(MAX_SIGN_BYTES)];
+    const number = reader.u32();
+    const title = reader.string(MAX_TITLE_BYTES);
+    const sign = reader.string(MAX_SIGN_BYTES);
     const hue = reader.option(() => reader.u16());
     return /\p{Cc}/u.test(title) || (hue ?? 0) >= 360 ? null : { number, title, sign, hue };
   } catch {

@@ -5,7 +5,8 @@ import { asLetters } from './files.ts';
 import { CAMERA_METADATA } from '../pictures/formats.ts';
 
 /** Files with more boxes or more metadata than this are not searched, and count as suspect. */
-const [MAX_BOXES, MAX_METADATA_BYTES] = [20_000, 16 * 1024 * 1024];
+const MAX_BOXES = 20_000;
+const MAX_METADATA_BYTES = 16 * 1024 * 1024;
 /** The same for the boxes inside another box, so that a crafted file causes few reads. */
 const MAX_INNER_BOXES = 32;
 const HEADER_BYTES = 16;
@@ -26,7 +27,8 @@ const readLetters = async (file: Blob, start: number, end: number) => asLetters(
 
 /** Lists the boxes in a box or in the whole file. Returns `null` if there are too many. */
 async function boxesIn(file: Blob, inside?: Box): Promise<Box[] | null> {
-  const [boxes, parent] = [[] as Box[], inside ?? { body: 0, end: file.size }];
+  const boxes = [] as Box[];
+  const parent = inside ?? { body: 0, end: file.size };
   for (let start = parent.body; start < parent.end;) {
     if (boxes.length === (inside === undefined ? MAX_BOXES : MAX_INNER_BOXES)) {
       return null;

@@ -27,7 +27,8 @@ export async function measure(file: File): Promise<Measurements> {
     const { duration } = video;
     found.durationMs = duration * 1_000 <= MAX_DURATION_MS ? Math.round(duration * 1_000) : 0;
     if (file.type.startsWith('video/') && Math.max(video.videoWidth, video.videoHeight) <= MAX_STATED_SIDE) {
-      [found.width, found.height] = [video.videoWidth, video.videoHeight];
+      found.width = video.videoWidth;
+      found.height = video.videoHeight;
       video.currentTime = Math.min(PREVIEW_SECONDS, duration / 2);
       await next(video, 'seeked');
       // WebKit may know the size only after it has decoded a frame.

@@ -25,7 +25,8 @@ export class Recorder {
   #isStopped = false;
 
   constructor(stream: MediaStream, listener: Listener) {
-    [this.#stream, this.#listener] = [stream, listener];
+    this.#stream = stream;
+    this.#listener = listener;
   }
 
   start([format, ...others]: readonly Format[]): void {
@@ -41,7 +42,9 @@ export class Recorder {
       this.start(others);
       return;
     }
-    const [recorder, startMs, parts] = [this.#current, performance.now(), [] as Blob[]];
+    const recorder = this.#current;
+    const startMs = performance.now();
+    const parts = [] as Blob[];
     let errorMs = Infinity;
     recorder.ondataavailable = ({ data }) => parts.push(data);
     recorder.onerror = () => {

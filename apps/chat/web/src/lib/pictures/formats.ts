@@ -63,7 +63,8 @@ const fromLetters = (letters: string) => Uint8Array.from(letters, (letter) => le
  */
 function orientationOnly(exif: Uint8Array, header: string): Uint8Array {
   const tiff = exif.subarray(wordAt(exif, 0) === 'Exif' ? 6 : 0);
-  const [view, isLittle] = [viewOf(tiff), wordAt(tiff, 0, 2) === 'II'];
+  const view = viewOf(tiff);
+  const isLittle = wordAt(tiff, 0, 2) === 'II';
   try {
     const first = view.getUint32(4, isLittle);
     for (let entry = 0; entry < view.getUint16(first, isLittle); entry += 1) {
@@ -100,7 +101,8 @@ function bareJpeg(bytes: Uint8Array, view: DataView): Bare {
     while (marker === 0xffda && (view.getUint16(end) <= 0xff00 || view.getUint16(end) >> 3 === 0xffd0 >> 3)) {
       end += 1;
     }
-    const [segment, name] = [bytes.subarray(at, end), wordAt(bytes, at + 4)];
+    const segment = bytes.subarray(at, end);
+    const name = wordAt(bytes, at + 4);
     if (marker === 0xffe0 && name === 'JFIF' && segment.length > 18) {
       // The bytes after the pixel density are a thumbnail, which may show the uncropped picture.
       parts.push(new Uint8Array([0xff, 0xe0, 0, 16, ...segment.subarray(4, 16), 0, 0]));
@@ -116,7 +118,8 @@ function bareJpeg(bytes: Uint8Array, view: DataView): Bare {
 const PNG_CHUNKS = /IHDR|PLTE|IDAT|IEND|tRNS|gAMA|cHRM|sRGB|iCCP|cICP|acTL|fcTL|fdAT/;
 
 function pngOrientation(exif: Uint8Array): Uint8Array {
-  const [chunk, checksum] = [orientationOnly(exif, '\0\0\0\x1aeXIf'), new Uint8Array(4)];
+  const chunk = orientationOnly(exif, '\0\0\0\x1aeXIf');
+  const checksum = new Uint8Array(4);
   viewOf(checksum).setUint32(0, crc32(chunk.subarray(4)));
   return chunk.length === 0 ? chunk : concat(chunk, checksum);
 }
@@ -140,13 +143,16 @@ function barePng(bytes: Uint8Array, view: DataView): Bare {
 
 const WEBP_CHUNKS = /VP8[ LX]|ALPH|ANIM|ANMF|ICCP/;
 /** The WebP header flags that announce Exif and XMP metadata. */
-const [WEBP_EXIF, WEBP_XMP] = [0b1000, 0b0100];
+const WEBP_EXIF = 0b1000;
+const WEBP_XMP = 0b0100;
 
 function bareWebp(bytes: Uint8Array, view: DataView): Bare {
   const parts = [bytes.subarray(0, 12)];
-  let [isMoving, hasExif] = [false, false];
+  let isMoving = false;
+  let hasExif = false;
   for (let at = 12; at < view.getUint32(4, true) + 8;) {
-    const [name, length] = [wordAt(bytes, at), view.getUint32(at + 4, true)];
+    const name = wordAt(bytes, at);
+    const length = view.getUint32(at + 4, true);
     const end = at + 8 + length + (length % 2);
     isMoving ||= name === 'ANIM';
     if (WEBP_CHUNKS.test(name)) {
@@ -168,9 +174,12 @@ function bareWebp(bytes: Uint8Array, view: DataView): Bare {
 }
 
 function bareGif(bytes: Uint8Array, view: DataView): Bare {
-  const [FRAME, CONTROL, END] = [0x2c, 0x21f9, 0x3b];
+  const FRAME = 0x2c;
+  const CONTROL = 0x21f9;
+  const END = 0x3b;
   const colours = (flags: number) => (flags & 0x80 ? 6 << (flags & 7) : 0);
-  let [at, frames] = [13 + colours(view.getUint8(10)), 0];
+  let at = 13 + colours(view.getUint8(10));
+  let frames = 0;
   const parts = [bytes.subarray(0, at)];
   // Some programs omit the GIF trailer byte.
   while (at !== bytes.length && view.getUint8(at) !== END) {
@@ -183,7 +192,8 @@ function bareGif(bytes: Uint8Array, view: DataView): Bare {
     if (isFrame || view.getUint16(at) === CONTROL || wordAt(bytes, at + 3, 8) === 'NETSCAPE') {
       parts.push(bytes.subarray(at, end + 1));
     }
-    [at, frames] = [end + 1, frames + Number(isFrame)];
+    at = end + 1;
+    frames = frames + Number(isFrame);
   }
   return { bytes: concat(...parts, Uint8Array.of(END)), isMoving: frames > 1 };
 }

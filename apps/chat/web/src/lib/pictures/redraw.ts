@@ -7,7 +7,8 @@ import { MAX_FILE_BYTES } from '../media/files.ts';
 /**
  * The pixel and byte budget for one screenful of a picture. A long screenshot counts as several.
  */
-const [MAX_PIXELS, MAX_BYTES] = [1_600 * 1_200, 256 * 1024];
+const MAX_PIXELS = 1_600 * 1_200;
+const MAX_BYTES = 256 * 1024;
 /** The maximum width or height of a WebP image. */
 const MAX_SIDE = 16_383;
 /** Safari on iOS cannot create a much larger canvas. */
@@ -26,7 +27,8 @@ export type Region = { x: number; y: number; width: number; height: number };
 
 /** Returns the allowance of a reduced copy. */
 export function allowance(width: number, height: number): Allowance {
-  const [long, short] = [Math.max(width, height), Math.min(width, height)];
+  const long = Math.max(width, height);
+  const short = Math.min(width, height);
   const screens = Math.max(1, Math.min(long / short / 2.5, MAX_FILE_BYTES / MAX_BYTES));
   const scale = Math.min(1, Math.sqrt((screens * MAX_PIXELS) / (width * height)), MAX_SIDE / long);
   return { scale, maxBytes: screens * MAX_BYTES };
@@ -84,7 +86,8 @@ export async function redrawn(
   const { scale, maxBytes } = limit(kept.width, kept.height);
   for (let step = 0; step < MAX_STEPS; step += 1) {
     const scaled = (side: number) => Math.max(1, Math.round(side * scale * 0.8 ** step));
-    const [width, height] = [scaled(kept.width), scaled(kept.height)];
+    const width = scaled(kept.width);
+    const height = scaled(kept.height);
     for (const format of formats) {
       const context = sheet(width, height);
       if (format === 'image/jpeg') {

@@ -31,7 +31,8 @@ export async function openPicture(file: File): Promise<SelectedPicture | null> {
   const bare = stripped(given);
   const isMoving = bare?.isMoving ?? isAnimatedAvif(given);
   const bitmap = await createImageBitmap(file).catch(() => null);
-  const [bytes, media] = [bare?.bytes ?? given, kind ?? 'application/octet-stream'];
+  const bytes = bare?.bytes ?? given;
+  const media = kind ?? 'application/octet-stream';
   const isShown = bitmap !== null && isPicture(media) && Math.max(bitmap.width, bitmap.height) <= MAX_STATED_SIDE;
   const isPhoto = kind === 'image/jpeg' || kind === 'image/heic';
   return {

@@ -76,7 +76,8 @@ function isReportedLost({ createdMs, renewedMs }: StoredSubscription, reports: r
 
 async function currentOrNew(subscriber: Subscriber, known: StoredSubscription | undefined, reports: readonly PushReport[]) {
   const { manager, person, device } = subscriber;
-  const [committee, current] = [toHex(subscriber.committee), await manager.getSubscription()];
+  const committee = toHex(subscriber.committee);
+  const current = await manager.getSubscription();
   const isLost = known !== undefined && isReportedLost(known, reports);
   const isSame = current !== null && known?.record.endpoint === current.endpoint && known.keys === keysOf(current);
   // Former members still have the VAPID key, so a new committee gets a new one.

@@ -36,13 +36,15 @@ export function contradictions(votes: readonly TraceEvent[]): TraceEvent[] {
 function agreed(votes: readonly TraceEvent[], cast: Participants): Plot | null {
   const commits = votes.filter(isCommit);
   const times = quorumTimes(commits, cast);
-  const [firstUs, keptUs] = [times[0], times.at(-1)];
+  const firstUs = times[0];
+  const keptUs = times.at(-1);
   if (firstUs === undefined || keptUs === undefined) {
     return null;
   }
   // The rounds overlap in time, so each moment shows only its own round and is capped at the time
   // of the next moment.
-  const [proposals, roundOne] = [votes.filter(isProposal), votes.filter((one) => !isCommit(one))];
+  const proposals = votes.filter(isProposal);
+  const roundOne = votes.filter((one) => !isCommit(one));
   const receivedUs = Math.min(lastUs(roundOne), keptUs);
   const proposed = momentAt(Math.min(lastUs(proposals), receivedUs), proposals, cast, isProposal);
   const received = momentAt(receivedUs, roundOne, cast, proposed);
@@ -122,7 +124,8 @@ export function blockStory(received: readonly TraceEvent[], place: number, membe
     );
     return story(lied(votes, evidence, cast), evidence);
   }
-  const [proposals, roundOne] = [votes.filter(isProposal), votes.filter((one) => !isCommit(one))];
+  const proposals = votes.filter(isProposal);
+  const roundOne = votes.filter((one) => !isCommit(one));
   const proposed = momentAt(lastUs(proposals), proposals, cast, isProposal);
   const change = replacement(received, view, cast, proposed, () => true);
   if (change === null) {

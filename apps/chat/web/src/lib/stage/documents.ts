@@ -57,7 +57,8 @@ function barsOf(performance: string, heading: string): Bar[] {
 
 /** Extracts the figures and code. `read` returns the contents of a file in the repository. */
 export function readDocuments(read: (path: string) => string): Documents {
-  const [example, performance] = [read('crates/outvote/examples/notes.rs'), read('docs/reference/benchmarks.md')];
+  const example = read('crates/outvote/examples/notes.rs');
+  const performance = read('docs/reference/benchmarks.md');
   const program = found(/^\/\/ Cargo\.toml[^]*?(?=\n#\[test\])/m.exec(example)?.[0], 'the program of notes.rs');
   return {
     program: program.replace(/^#\[rustfmt.*\n/m, ''),

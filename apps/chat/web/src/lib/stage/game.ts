@@ -75,7 +75,8 @@ function captionForOneLiar(tries: number, winner: Answer, misled: number | undef
 }
 
 export function outcomeOf({ sent, hasCompared, tried }: Game): Outcome {
-  const [honest, liars] = [MACHINES.filter((id) => id in sent), MACHINES.filter((id) => !(id in sent))];
+  const honest = MACHINES.filter((id) => id in sent);
+  const liars = MACHINES.filter((id) => !(id in sent));
   const tally = (['a', 'b'] as const).map((answer) => {
     const backers = honest.filter((id) => sent[id] === answer).map(String);
     const voters = backers.length === 0 ? [] : [...backers, ...liars.map((id) => LIARS[id] ?? '')];

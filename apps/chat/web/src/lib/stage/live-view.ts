@@ -59,7 +59,8 @@ function absencesOf(gone: readonly Machine[]): string {
 
 /** Returns the short cluster status that is shown above each frame. */
 export function shortStatus(machines: readonly Machine[]): string {
-  const [liar, gone] = [machines.find(isLiar), machines.find(isGone)];
+  const liar = machines.find(isLiar);
+  const gone = machines.find(isGone);
   if (isStuck(machines)) {
     return 'New messages wait';
   }
@@ -142,7 +143,8 @@ function faultNotice(facts: ClusterFacts): Notice | null {
 /** Returns the most important notice about the cluster's current state. */
 export function noticeOf(facts: ClusterFacts): Notice {
   const { machines, messageCount, latest, own, back } = facts;
-  const [all, three] = [number(machines.length), number(quorumOf(machines.length))];
+  const all = number(machines.length);
+  const three = number(quorumOf(machines.length));
   if (facts.replacing !== null) {
     return {
       what: `Machine ${facts.replacing} is being replaced.`,
@@ -178,8 +180,10 @@ export function footerOf({ machines, replacing }: ClusterFacts): { text: string;
   if (replacing !== null) {
     return { text: 'The replacement takes a few seconds.', actions: [] };
   }
-  const [broken, well] = [machines.filter(isBroken), machines.filter((one) => !isBroken(one))];
-  const [all, quorum] = [number(machines.length), quorumOf(machines.length)];
+  const broken = machines.filter(isBroken);
+  const well = machines.filter((one) => !isBroken(one));
+  const all = number(machines.length);
+  const quorum = quorumOf(machines.length);
   const max = machines.length - quorum;
   const behaviourAction = (label: string, machine: Machine | undefined, behaviour: string): Action[] =>
     machine === undefined ? [] : [{ kind: 'tell', label, id: machine.id, behaviour }];
@@ -190,7 +194,8 @@ export function footerOf({ machines, replacing }: ClusterFacts): { text: string;
     'honest',
   );
   if (well.length > quorum) {
-    const [leader, other] = [well.find(({ leads }) => leads), well.findLast(({ leads }) => !leads)];
+    const leader = well.find(({ leads }) => leads);
+    const other = well.findLast(({ leads }) => !leads);
     const actions = [
       ...behaviourAction('Stop the leader', leader, 'mute'),
       ...behaviourAction('Make one lie', other, 'equivocate'),

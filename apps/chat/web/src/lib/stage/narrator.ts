@@ -42,7 +42,9 @@ function agreement(story: Story & { kind: 'agree' }, it: string, { line, waitedM
 }
 
 function lie({ sent, kept, machine }: Story & { kind: 'lies' }, it: string): Step[] {
-  const [one, other, both] = [recipientsOf(sent, 'A'), recipientsOf(sent, 'B'), recipientsOf(kept, 'D')];
+  const one = recipientsOf(sent, 'A');
+  const other = recipientsOf(sent, 'B');
+  const both = recipientsOf(kept, 'D');
   const truth = one.length === 0 ? '' : `a vote for ${it} to ${machinesOf(one)}, and `;
   const witness = both.length === 0 ? 'Together they hold' : `Machine ${both[0]} holds`;
   return [

@@ -24,7 +24,8 @@ export class Player {
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(scenes: readonly Scene[], changed: () => void) {
-    [this.#scenes, this.#changed] = [scenes, changed];
+    this.#scenes = scenes;
+    this.#changed = changed;
   }
 
   backToLive(): void {

@@ -38,7 +38,8 @@ type Member = {
  * stops during sleep, which would make old statements look fresh.
  */
 export function clockWithSleep(steady = () => performance.now(), wall = () => Date.now()): () => number {
-  let [offsetMs, sleptMs] = [wall() - steady(), 0];
+  let offsetMs = wall() - steady();
+  let sleptMs = 0;
   return () => {
     const steadyMs = steady();
     const stepMs = wall() - steadyMs - offsetMs;
@@ -74,7 +75,10 @@ export class Statements {
   #isRenewing = false;
 
   constructor(replicas: Replicas, committee: Committee, onLie: OnLie, now = clockWithSleep()) {
-    [this.#replicas, this.#committee, this.#onLie, this.#now] = [replicas, committee, onLie, now];
+    this.#replicas = replicas;
+    this.#committee = committee;
+    this.#onLie = onLie;
+    this.#now = now;
     this.ready = new Promise((resolve) => (this.#getReady = resolve));
   }
 
@@ -144,7 +148,8 @@ export class Statements {
    * signing time of each, by member.
    */
   async take(json: Json, from: Origin, challenge?: Challenge): Promise<Map<number, number>> {
-    const [list, signed] = [field(json, 'statements'), new Map<number, number>()];
+    const list = field(json, 'statements');
+    const signed = new Map<number, number>();
     for (const one of Array.isArray(list) ? list.slice(0, this.#committee.n) : []) {
       const { epoch } = this.#committee;
       const statement = await checkStatement(one, this.#committee);
@@ -205,7 +210,8 @@ export class Statements {
    */
   async survey(onAnswer: (origin: Origin, count: number) => void = () => undefined): Promise<void> {
     const challenge = { hex: toHex(crypto.getRandomValues(new Uint8Array(16))), sentMs: this.#now() };
-    const [timeout, { epoch }] = [setTimeout(this.#getReady, READY_MS), this.#committee];
+    const timeout = setTimeout(this.#getReady, READY_MS);
+    const { epoch } = this.#committee;
     await Promise.all(
       this.#replicas.origins.map(async (origin) => {
         const json = await this.#replicas

@@ -12,7 +12,8 @@ export type StatusChange = { about: string; text: string };
 
 export function statusChanges(before: Status, now: Status, nameOf: NameOf = replicaName): StatusChange[] {
   const leader = ({ replicas }: Status) => replicas.find((replica) => replica.leader)?.id;
-  const [old, next] = [leader(before), leader(now)];
+  const old = leader(before);
+  const next = leader(now);
   const isNew = now.view > before.view && old !== undefined && next !== undefined && old !== next;
   const text = () =>
     `The machines chose ${midSentence(nameOf(next ?? 0))} as their new leader, replacing ${midSentence(nameOf(old ?? 0))}.`;

@@ -84,7 +84,8 @@ export type Sizes = Pick<Committee, 'mode' | 'n' | 'f' | 'quorum'>;
 
 export function trust(sides: readonly ReplicaState[], { mode, n, f, quorum }: Sizes): Trust {
   const on = (side: ReplicaState) => sides.filter((other) => other === side).length;
-  const [lying, agreeing] = [on('lies'), on('agrees')];
+  const lying = on('lies');
+  const agreeing = on('agrees');
   if (agreeing >= n) {
     const ariaLabel = n === 1 ? 'The machine is online' : `All ${number(n)} machines agree`;
     return { label: n === 1 ? 'Online' : 'All agree', short: '', ariaLabel, isEnough: true };

@@ -15,7 +15,8 @@ import { type Table, transact } from 'outvote-client/browser';
 import type { EncryptionState } from '../encryption/responses.ts';
 
 /** The most entries, and the most bytes of content, that are saved per room. */
-const [SAVED_ENTRIES, SAVED_BYTES] = [100, 256 * 1_024];
+const SAVED_ENTRIES = 100;
+const SAVED_BYTES = 256 * 1_024;
 /** The most bytes of content that are saved for all rooms together. */
 const TOTAL_BYTES = 16 * 1_024 * 1_024;
 
@@ -45,7 +46,8 @@ export class SavedRooms {
   readonly #listKey: string;
 
   constructor(cluster: string, device: string) {
-    [this.#cluster, this.#listKey] = [cluster, `saved/${device}`];
+    this.#cluster = cluster;
+    this.#listKey = `saved/${device}`;
   }
 
   #pageKey(room: string): string {

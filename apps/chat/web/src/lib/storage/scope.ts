@@ -36,7 +36,8 @@ export class Pins {
   readonly #path: string;
 
   constructor(store: Store, path = ownPath()) {
-    [this.#store, this.#path] = [store, path];
+    this.#store = store;
+    this.#path = path;
   }
 
   get isInherited(): boolean {

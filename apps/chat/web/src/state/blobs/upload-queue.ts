@@ -47,7 +47,8 @@ export class UploadQueue {
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(chat: Chat, services: DeliveryServices) {
-    [this.#chat, this.#services] = [chat, services];
+    this.#chat = chat;
+    this.#services = services;
     addEventListener('online', () => chat.blobs.uploads.length > 0 && this.resume());
   }
 
@@ -107,7 +108,8 @@ export class UploadQueue {
 
   /** Makes the displayed uploads match the stored ones, which other tabs also change. */
   async #display(): Promise<void> {
-    const [stored, { blobs }] = [await this.#services.store.list(), this.#chat];
+    const stored = await this.#services.store.list();
+    const { blobs } = this.#chat;
     if (!stored.some(({ id }) => id === this.#current?.id)) {
       this.#current?.controller.abort();
     }
@@ -131,7 +133,8 @@ export class UploadQueue {
   }
 
   #show(upload: StoredUpload): BlobUpload {
-    const [{ store }, { id }] = [this.#services, upload];
+    const { store } = this.#services;
+    const { id } = upload;
     const apply = (change: Promise<unknown>) =>
       void change.then(
         () => this.#changed(),

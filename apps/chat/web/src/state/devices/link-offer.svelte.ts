@@ -36,7 +36,10 @@ export class LinkOffer {
 
   async begin(): Promise<void> {
     const isFull = this.#chat.devices.others.length + 1 >= MAX_DEVICES;
-    [this.code, this.isAnswered, this.asking, this.errorText] = ['', false, null, isFull ? TOO_MANY : ''];
+    this.code = '';
+    this.isAnswered = false;
+    this.asking = null;
+    this.errorText = isFull ? TOO_MANY : '';
     if (isFull) {
       return;
     }
@@ -60,7 +63,8 @@ export class LinkOffer {
     await this.#offer(code, unused, NO_DEADLINE);
     const limitUs = await this.#wait(code, unused, ({ untilUs }) => untilUs);
 
-    const [first, second] = [offerKey(code).publicKey, secondOfferKey(code).publicKey];
+    const first = offerKey(code).publicKey;
+    const second = secondOfferKey(code).publicKey;
     await this.#offer(code, first, deadlineWith(link.proof, limitUs));
     this.code = code;
     const commitment = await this.#wait(code, first, ({ answer }) => answer);
@@ -111,7 +115,8 @@ export class LinkOffer {
     const { device, encryptionKey, label } = this.asking;
     const attempt = this.#attempt;
     // From here on, closing the dialog does not withdraw the offer.
-    [this.isBusy, this.#attempt] = [true, null];
+    this.isBusy = true;
+    this.#attempt = null;
     this.errorText = await addDevice(this.#chat, { key: device, encryptionKey, label });
     [this.isBusy, this.#attempt] = [false, this.errorText === '' ? null : attempt];
     if (this.errorText === '') {

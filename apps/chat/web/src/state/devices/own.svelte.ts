@@ -79,7 +79,8 @@ export class OwnDevices {
 
   async #finish(): Promise<void> {
     const chat = this.#chat;
-    const [next, code] = [await nextKey(toHex(chat.committee.cluster)), readSetting(this.place('code-to-supply'))];
+    const next = await nextKey(toHex(chat.committee.cluster));
+    const code = readSetting(this.place('code-to-supply'));
     if (next !== null || this.signInRecord !== null) {
       await (await import('../../components/lazy.ts')).finishSignIn(chat, next);
     }
@@ -119,7 +120,8 @@ export class OwnDevices {
   readAddress(): boolean {
     const isOffer = OFFER_ADDRESS.test(location.hash);
     if (isOffer) {
-      [this.signInMethod, this.offered] = ['device', location.hash];
+      this.signInMethod = 'device';
+      this.offered = location.hash;
     }
     return isOffer;
   }
@@ -129,7 +131,8 @@ export class OwnDevices {
     if (OFFER_ADDRESS.test(location.hash)) {
       history.replaceState(null, '', location.pathname + location.search);
     }
-    [this.signInMethod, this.offered] = [signInMethod, ''];
+    this.signInMethod = signInMethod;
+    this.offered = '';
     if (signInMethod === null) {
       this.#chat.follow();
     }
@@ -156,7 +159,8 @@ export class OwnDevices {
     const { mark } = source;
     try {
       const mine = readMyDevices(await source.ask({ kind: 'my-devices' }));
-      [this.lists, this.mine] = [mine.number === 0 ? new DeviceChain(me) : await lists.of(me, mine.number), mine];
+      this.lists = mine.number === 0 ? new DeviceChain(me) : await lists.of(me, mine.number);
+      this.mine = mine;
       this.block = mark;
       this.#notify();
       this.#checkSignedLists(this.lists).catch(() => undefined);
@@ -179,7 +183,8 @@ export class OwnDevices {
     if (this.isRevoked || this.isReplaced) {
       return;
     }
-    const [place, signed] = [`outvote.lists-checked.${chat.device}`, lists.signedBy(chat.device)];
+    const place = `outvote.lists-checked.${chat.device}`;
+    const signed = lists.signedBy(chat.device);
     const isFirst = readSetting(place) === null;
     if (signed.length > 0) {
       await (await import('../../components/lazy.ts')).checkSignedLists(chat, signed, isFirst);

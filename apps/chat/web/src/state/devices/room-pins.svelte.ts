@@ -35,7 +35,8 @@ export class RoomPins {
   readonly #origins = new Set<string>();
 
   constructor(chat: Chat) {
-    [this.#chat, this.#place] = [chat, chat.devices.place('pins')];
+    this.#chat = chat;
+    this.#place = chat.devices.place('pins');
     this.#stored = $state.raw(this.#load());
     const poll = coalesced(() => this.#poll().catch(() => undefined));
     setInterval(() => void poll(), POLL_MS);
@@ -57,7 +58,9 @@ export class RoomPins {
     if (devices.addedMs === null || name === encryption.notebook) {
       return true;
     }
-    const [mark, pin, number] = [encryption.marks.of(name), this.#pinOf(name), encryption.known(name)?.number ?? 0];
+    const mark = encryption.marks.of(name);
+    const pin = this.#pinOf(name);
+    const number = encryption.known(name)?.number ?? 0;
     if (pin !== undefined) {
       const id = encryption.known(name)?.checked.rotations[pin.number - 1]?.id;
       return id === undefined ? (mark?.accepted ?? 0) >= pin.number : id === pin.id;
@@ -130,7 +133,8 @@ export class RoomPins {
     }
     const isNew = devices.addedMs !== null;
     const isWaiting = !this.#isSettled || this.#rooms.some(({ name }) => !this.isConfirmed(name));
-    const [keys, due] = [encryption.known(encryption.notebook)?.keys.size, await this.#due()];
+    const keys = encryption.known(encryption.notebook)?.keys.size;
+    const due = await this.#due();
     const period = Math.floor(Date.now() / REREAD_MS);
     const situation = JSON.stringify([due, period, isNew && [keys, this.#isInGrace, isWaiting && source.mark]]);
     if ((isNew || due.length > 0) && situation !== this.#polled) {
@@ -193,7 +197,8 @@ export class RoomPins {
     if (devices.listed.length < 2) {
       return [];
     }
-    const [pins, members] = [[] as Pin[], new Set<string>()];
+    const pins = [] as Pin[];
+    const members = new Set<string>();
     for (const room of this.#rooms.filter(({ name, number, isHalted }) => number > 0 && !isHalted && this.isConfirmed(name))) {
       if (await this.#hasOrigin(room)) {
         room.checked.seats.forEach(({ person }) => members.add(person));
@@ -220,7 +225,8 @@ export class RoomPins {
     await this.#read();
     const due = (await this.#due()).filter((pin) => isDue(this.#stored.pins, pin, this.#stored.last + 1));
     for (let at = 0; at < due.length; at += PINS_PER_ENTRY) {
-      const [some, { last }] = [due.slice(at, at + PINS_PER_ENTRY), this.#stored];
+      const some = due.slice(at, at + PINS_PER_ENTRY);
+      const { last } = this.#stored;
       if (await this.#chat.encryption.note(encodePins(some))) {
         const written = some.reduce((set, pin) => withPin(set, pin, last + 1), this.#stored.pins);
         this.#save(written, this.#stored.last);

@@ -76,7 +76,8 @@ async function lookUpOwner(chat: Chat, key: Signer): Promise<MyDevices | null> {
 
 /** Reloads the web app with this key if the expected signer has listed it. Returns true if so. */
 async function adopt(chat: Chat, key: SigningKey): Promise<boolean> {
-  const [device, record] = [toHex(key.publicKey), signInRecordOf(chat, key)];
+  const device = toHex(key.publicKey);
+  const record = signInRecordOf(chat, key);
   const mine = await lookUpOwner(chat, key);
   const known = mine?.standing === 'device' ? (await chat.lists.freshAs(key, key.person)).ever.get(device) : undefined;
   // That signature covers all earlier lists. Any other signer could be a revoked device, on a fork
@@ -141,8 +142,12 @@ export class SignIn {
   /** Abandons the attempt that is under way. */
   stop(): void {
     this.#run += 1;
-    [this.asking, this.shown, this.errorText, this.isBusy] = ['', null, '', false];
-    [this.removing, this.isWaiting] = [null, false];
+    this.asking = '';
+    this.shown = null;
+    this.errorText = '';
+    this.isBusy = false;
+    this.removing = null;
+    this.isWaiting = false;
   }
 
   async #attempt(work: (isWanted: () => boolean) => Promise<string>): Promise<void> {
@@ -151,7 +156,9 @@ export class SignIn {
     this.isBusy = true;
     const errorText = await work(() => run === this.#run).catch(errorMessageOf);
     if (run === this.#run) {
-      [this.errorText, this.isBusy, this.isWaiting] = [errorText, false, false];
+      this.errorText = errorText;
+      this.isBusy = false;
+      this.isWaiting = false;
       this.shown = errorText === '' ? this.shown : null;
     }
   }
@@ -231,7 +238,10 @@ export class SignIn {
     created: { key: SigningKey; sender: ChatSender },
     isWanted: () => boolean,
   ): Promise<string> {
-    const [chat, { key, sender }, first, second] = [this.#chat, created, offerKey(code), secondOfferKey(code)];
+    const chat = this.#chat;
+    const { key, sender } = created;
+    const first = offerKey(code);
+    const second = secondOfferKey(code);
     const link = new Link(code, { person: key.person, by: linked.oldDevice, name: linked.name });
     const own = { device: toHex(key.publicKey), encryptionKey: await encryptionKeyOf(key.publicKey), label: labelOf(navigator) };
     const commitment = { encryptionKey: link.commitment(own), label: COMMITMENT_LABEL };
@@ -289,7 +299,8 @@ export class SignIn {
         return NO_CODE;
       }
       const { signer, secret } = recoveryKeys(code);
-      const [paper, fetch] = [toHex(signer.publicKey), () => chat.lists.freshAs(signer, mine.person)];
+      const paper = toHex(signer.publicKey);
+      const fetch = () => chat.lists.freshAs(signer, mine.person);
       const lists = await fetch();
       if ((await ownerOf(code, lists)) === 'forged') {
         return FORGED_OWNER;

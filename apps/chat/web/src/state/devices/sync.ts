@@ -21,7 +21,8 @@ const POLL_MS = 2_000;
  * An update is sent after `QUIET_MS` without changes, and at least `PAUSE_MS` after the previous
  * one.
  */
-const [QUIET_MS, PAUSE_MS] = [10_000, 30_000];
+const QUIET_MS = 10_000;
+const PAUSE_MS = 30_000;
 const NO_DRAFT: Written = { text: '', reply: null };
 
 /**
@@ -96,7 +97,8 @@ export class DeviceSync {
       this.#take(found.contents.flatMap(notesIn), found.last);
     }
     this.#showDrafts();
-    const [notes, nowMs] = [this.#unpublished(), performance.now()];
+    const notes = this.#unpublished();
+    const nowMs = performance.now();
     if (JSON.stringify(notes) !== this.#waiting.notes) {
       this.#waiting = { notes: JSON.stringify(notes), sinceMs: nowMs };
     }
@@ -108,7 +110,8 @@ export class DeviceSync {
   });
 
   #take(notes: readonly Note[], last: number): void {
-    const [published, { rooms }] = [this.#load(), this.#chat];
+    const published = this.#load();
+    const { rooms } = this.#chat;
     // Another tab may have processed these notes already.
     if (last <= published.last) {
       return;

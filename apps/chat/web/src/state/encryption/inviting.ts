@@ -36,7 +36,8 @@ async function attempt(chat: Chat, work: () => Promise<string>): Promise<string>
  * nothing about the room.
  */
 export async function createEncryptedRoom(chat: Chat, appearance: Appearance): Promise<{ room: string; errorText: string }> {
-  const [{ marks }, sealing] = [chat.encryption, encryptorOf(chat)];
+  const { marks } = chat.encryption;
+  const sealing = encryptorOf(chat);
   const room = toHex(random(16));
   if (!isTitle(appearance.title)) {
     return { room, errorText: NO_NAME };
@@ -159,7 +160,8 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
 
 /** Admits people by their keys. With `hasHistory` even existing members get all room keys. */
 export async function admitMember(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
-  const [{ devices, marks }, sealing] = [chat.encryption, encryptorOf(chat)];
+  const { devices, marks } = chat.encryption;
+  const sealing = encryptorOf(chat);
   const sharing = await chat.encryption.loadSharing();
   const room = chat.encryption.room(name);
   for (const person of people) {
@@ -168,7 +170,8 @@ export async function admitMember(chat: Chat, name: string, people: readonly str
       if (previous === null) {
         return submitOperation(chat, { kind: 'invite', room: name, member: bytesOf(person) });
       }
-      const [list, firstKey] = [await devices.newest(person), hasHistory ? room.firstKey : 0];
+      const list = await devices.newest(person);
+      const firstKey = hasHistory ? room.firstKey : 0;
       return failureMessage(await signed(chat, room, { kind: 'admit', room: name, previous, person, list, firstKey }));
     });
     if (errorText !== '') {

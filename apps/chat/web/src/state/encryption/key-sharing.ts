@@ -97,7 +97,9 @@ export class KeySharing {
     // Refresh first, because the share that fulfilled an earlier request may have arrived since the
     // last check.
     await Promise.all([room.refresh(), encryption.ownKey.publish()]);
-    const [first, last, count] = [room.missing[0], room.missing.at(-1), this.#requests.get(room.name) ?? 0];
+    const first = room.missing[0];
+    const last = room.missing.at(-1);
+    const count = this.#requests.get(room.name) ?? 0;
     if (first === undefined || last === undefined || count >= MAX_REQUESTS) {
       return;
     }
@@ -166,7 +168,8 @@ export class KeySharing {
     for (const { key: device, encryptionKey } of readers) {
       for (let at = 0; at < keys.length; at += MAX_SHARED) {
         const some = keys.slice(at, at + MAX_SHARED);
-        const [first, last] = [Math.max(some[0]?.number ?? 0, floor), Math.max(some.at(-1)?.number ?? 0, floor)];
+        const first = Math.max(some[0]?.number ?? 0, floor);
+        const last = Math.max(some.at(-1)?.number ?? 0, floor);
         const bytes = await share(encryptionKey, some);
         const end = bytes && (await sender.send({ kind: 'share-keys', room: room.name, device, first, last, sealed: bytes }).end);
         if (end !== null && end.kind !== 'agreed') {

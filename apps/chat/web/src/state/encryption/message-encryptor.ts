@@ -121,7 +121,8 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     const { room: name, content } = written;
     const room = this.#chat.encryption.room(name);
     try {
-      const [status, line] = [await this.refresh(room), readEncrypted(content)];
+      const status = await this.refresh(room);
+      const line = readEncrypted(content);
       return status === null
         ? line === null && !this.#chat.encryption.mustBeEncrypted(name)
         : line !== null && (pollOf(written) !== null || (toHex(line.id) === status.id && !this.isOutdated(room, status)));

@@ -67,10 +67,8 @@ export class DeviceEncryptionKey {
     const [{ ever }] = await Promise.all([lists.fresh(me), loadSuite()]);
     const { encryptionKey = null, version = 0 } = ever.get(device) ?? {};
     const secrets = await secretsOf(key.publicKey);
-    const [newest, published] = [
-      secrets.at(-1),
-      secrets.find((one) => encryptionKey !== null && areEqual(one.publicKey, encryptionKey)),
-    ];
+    const newest = secrets.at(-1);
+    const published = secrets.find((one) => encryptionKey !== null && areEqual(one.publicKey, encryptionKey));
     const isUnknown = encryptionKey !== null && published === undefined;
     // A copy of this device can put the device's own key back, but not the key's version. A tab
     // with an older web app keeps no record, so one step to a new key of this browser is allowed.
@@ -88,7 +86,8 @@ export class DeviceEncryptionKey {
     const isKept = newest !== undefined && !isUnknown && !isAhead && Math.abs(Date.now() - newest.madeMs) < WEEK_MS;
     const own = isKept ? newest : await secretAfter(key.publicKey, newest);
     // After a move, a copy could secretly use the versions that an older snapshot lacks.
-    const [latest, cluster] = [readSetting(place) as Submitted | null, toHex(this.#chat.committee.cluster)];
+    const latest = readSetting(place) as Submitted | null;
+    const cluster = toHex(this.#chat.committee.cluster);
     const highest = Math.max(version + Number(own !== published), latest?.cluster === cluster ? latest.version : 0);
     saveSetting(place, { version: highest, key: toHex(own.publicKey), cluster } satisfies Submitted);
     if (own !== published) {

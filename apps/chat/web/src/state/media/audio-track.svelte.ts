@@ -26,7 +26,8 @@ export class AudioTrack {
   #stopWatching: (() => void) | null = null;
 
   private constructor(chat: Chat, room: string, file: FileReference) {
-    [this.playback, this.#id] = [new Playback(chat, room, file), file.file];
+    this.playback = new Playback(chat, room, file);
+    this.#id = file.file;
     const hasFile = (item: Item) => item.kind === 'message' && item.file?.file === file.file;
     this.#isInOpenRoom = () => {
       const { current } = chat.rooms;

@@ -16,14 +16,18 @@ export class Download {
   #controller: AbortController | null = null;
 
   constructor(chat: Chat, room: string, file: FileReference) {
-    [this.#chat, this.#room, this.#file] = [chat, room, file];
+    this.#chat = chat;
+    this.#room = room;
+    this.#file = file;
   }
 
   /** Resolves to `null` if the download was cancelled, or failed as `errorText` explains. */
   async run(): Promise<Blob | null> {
     this.cancel();
     const { signal } = (this.#controller = new AbortController());
-    [this.isRunning, this.receivedBytes, this.errorText] = [true, 0, ''];
+    this.isRunning = true;
+    this.receivedBytes = 0;
+    this.errorText = '';
     const onProgress = (bytes: number) => signal.aborted || (this.receivedBytes = bytes);
     const result = await this.#chat.blobs
       .download(this.#room, this.#file, { signal, onProgress })
@@ -31,7 +35,8 @@ export class Download {
     if (signal.aborted) {
       return null;
     }
-    [this.isRunning, this.errorText] = [false, typeof result === 'string' ? result : ''];
+    this.isRunning = false;
+    this.errorText = typeof result === 'string' ? result : '';
     return typeof result === 'string' ? null : result;
   }
 

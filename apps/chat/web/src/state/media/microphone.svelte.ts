@@ -27,14 +27,17 @@ export class Microphone {
     } else if (supportedFormats().length === 0) {
       this.errorText = CANNOT_RECORD;
     } else if (this.state === 'idle') {
-      [this.state, this.errorText, this.#onFinish] = ['asking', '', onInterrupt];
+      this.state = 'asking';
+      this.errorText = '';
+      this.#onFinish = onInterrupt;
       let stream: MediaStream | undefined;
       try {
         stream = await navigator.mediaDevices.getUserMedia({ audio: true });
         this.#record(stream);
       } catch (error) {
         release(stream);
-        [this.state, this.errorText] = ['idle', explainMicrophoneError(error)];
+        this.state = 'idle';
+        this.errorText = explainMicrophoneError(error);
       }
     }
   }
@@ -64,7 +67,8 @@ export class Microphone {
     }
     takeAudioFocus(this);
     const meter = levelMeter(stream);
-    let [startMs, levels] = [0, [] as number[]];
+    let startMs = 0;
+    let levels = [] as number[];
     const timer = setInterval(() => {
       levels.push(meter.read());
       this.elapsedMs = performance.now() - startMs;
@@ -74,7 +78,8 @@ export class Microphone {
       clearInterval(timer);
       meter.close();
       release(stream);
-      [this.state, this.#recorder] = ['idle', null];
+      this.state = 'idle';
+      this.#recorder = null;
       if (file !== null && file.size > 0) {
         this.#onFinish?.(file, { durationMs: Math.round(performance.now() - startMs), waveform: waveformOf(levels) });
       } else if (this.#onFinish !== null) {
@@ -82,7 +87,10 @@ export class Microphone {
       }
     };
     const recorder = new Recorder(stream, { onStart: () => ([startMs, levels] = [performance.now(), []]), onEnd });
-    [this.state, this.#recorder, this.elapsedMs, this.recent] = ['recording', recorder, 0, new Uint8Array()];
+    this.state = 'recording';
+    this.#recorder = recorder;
+    this.elapsedMs = 0;
+    this.recent = new Uint8Array();
     recorder.start(supportedFormats());
   }
 }

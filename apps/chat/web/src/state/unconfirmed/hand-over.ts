@@ -33,7 +33,8 @@ export class HandOver {
    * false.
    */
   offer(signed: { nonce: bigint; bytes: Uint8Array }, isFresh: () => boolean, end: Promise<unknown>): Promise<boolean> {
-    const [nonce, request] = [Number(signed.nonce), toHex(signed.bytes)];
+    const nonce = Number(signed.nonce);
+    const request = toHex(signed.bytes);
     return new Promise((resolve) => {
       this.#offers.set(nonce, { request, isFresh, storedBy: new Set(), onStored: () => resolve(true) });
       void end.then(() => this.#offers.delete(nonce));

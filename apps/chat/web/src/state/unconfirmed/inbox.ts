@@ -16,7 +16,8 @@ import { inState, waitingRow, type WaitingRow, type WaitingState } from './waiti
 /** The maximum number of requests from one replica whose signature checks are remembered. */
 const MAX_REMEMBERED = 2 * MAX_REQUESTS;
 /** The minimum pauses between two requests to one replica, and between two rounds of checks. */
-const [FETCH_PAUSE_MS, SETTLE_PAUSE_MS] = [200, 500];
+const FETCH_PAUSE_MS = 200;
+const SETTLE_PAUSE_MS = 500;
 /** U14: a message that the quorum has not executed within this time is no longer shown. */
 const OVERDUE_MS = 60_000;
 
@@ -66,7 +67,8 @@ export class Inbox {
   readonly #fetches = new Map<Origin, () => Promise<void>>();
 
   constructor(chat: Chat) {
-    [this.#chat, this.#checks] = [chat, new Checks(chat)];
+    this.#chat = chat;
+    this.#checks = new Checks(chat);
   }
 
   get isUnsettled(): boolean {

@@ -19,7 +19,8 @@ const WAIT = { timeout: 60_000, intervals: [100] };
 /** The length of a clock tick in `/proc/PID/stat`. */
 const TICK_MS = 10;
 /** The field numbers of `utime` and `cutime` in that file. The system time follows each of them. */
-const [OWN_TIME, CHILDREN_TIME] = [14, 16];
+const OWN_TIME = 14;
+const CHILDREN_TIME = 16;
 
 function cpuMsOf(pid: number | undefined, field: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
@@ -39,7 +40,8 @@ export class Cluster {
   readonly #replicas: ChildProcess[] = [];
 
   constructor(program: string, network: Network) {
-    [this.#program, this.#network] = [program, network];
+    this.#program = program;
+    this.#network = network;
   }
 
   /** Starts the replicas, and makes the first one's operator the owner of the chat. */
@@ -90,7 +92,8 @@ export class Cluster {
 
   /** Creates a certificate, and returns the options with which a replica serves it. */
   async #prepareHttps(): Promise<string[]> {
-    const [host, { cert, key }] = [`127.0.0.1:${await freePorts()}`, await createCertificate(this.folder, [])];
+    const host = `127.0.0.1:${await freePorts()}`;
+    const { cert, key } = await createCertificate(this.folder, []);
     this.web = { url: `https://${host}`, ca: await readFile(cert) };
     return ['--https', host, '--https-listen', host, '--cert', cert, '--key', key];
   }

@@ -99,7 +99,8 @@ const transferWebFile: Load = async (cluster) => {
 
 const transferFile: Load = async (cluster) => {
   await cluster.chat('create', 'files');
-  const [sent, fetched] = [join(cluster.folder, 'sent'), join(cluster.folder, 'fetched')];
+  const sent = join(cluster.folder, 'sent');
+  const fetched = join(cluster.folder, 'fetched');
   return async (timed) => {
     const bytes = randomBytes(FILE_BYTES);
     await writeFile(sent, bytes);

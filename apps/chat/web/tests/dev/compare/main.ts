@@ -31,7 +31,8 @@ async function compare(clusters: Cluster[], load: Load, rounds: number): Promise
   for (let round = 0; round < rounds; round += 1) {
     for (const { cluster, run, elapsed, cpu } of round % 2 === 0 ? builds : [...builds].reverse()) {
       await run(async (work) => {
-        const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()];
+        const cpuMs = cluster.cpuMs();
+        const startMs = performance.now();
         await work();
         elapsed.push(performance.now() - startMs);
         cpu.push(cluster.cpuMs() - cpuMs);
@@ -46,7 +47,8 @@ const { positionals, values } = parseArgs({
   allowPositionals: true,
   options: { rounds: { type: 'string', default: '7' }, only: { type: 'string', default: '' } },
 });
-const [rounds, selected] = [Number(values.rounds), LOADS.filter(({ name }) => name.includes(values.only))];
+const rounds = Number(values.rounds);
+const selected = LOADS.filter(({ name }) => name.includes(values.only));
 if (positionals.length !== 2 || !Number.isInteger(rounds) || rounds < 1 || selected.length === 0) {
   console.error(`${USAGE}\nThe loads are:\n${LOADS.map(({ name }) => `  ${name}`).join('\n')}`);
   process.exit(2);

@@ -34,7 +34,8 @@ export class WebUser {
 
   /** Joins the lobby by the cluster's invitation link. */
   static async join({ web, link }: Cluster, name: string): Promise<WebUser> {
-    const [user, invitation] = [new WebUser(web), readInvitation(link)];
+    const user = new WebUser(web);
+    const invitation = readInvitation(link);
     assert(invitation, `${link} is not an invitation link`);
     user.#domain = decodeCommittee(bytesOf((await user.json<{ committee: string }>('cluster')).committee)).clientDomain;
     await user.submit(await user.signOperation({ kind: 'redeem-ticket', name }, ticketOf(invitation.seed)));

@@ -85,7 +85,8 @@ fn kinds(cases: &mut Cases) {
     cases.draft("no payload, answer, or steps", true, |draft| {
         draft.operation.payload = HexBytes(Vec::new());
         draft.result.answer = AnswerPart::Done(HexBytes(Vec::new()));
-        (draft.payload_path, draft.result_path) = (Vec::new(), Vec::new());
+        draft.payload_path = Vec::new();
+        draft.result_path = Vec::new();
     });
 }
 
@@ -112,16 +113,21 @@ fn bounds(cases: &mut Cases) {
         cases.draft(about, holds, |draft| draft.ordered = chain(12, count));
     }
     cases.draft("numbers above 2^53", true, |draft| {
-        (draft.operation.nonce, draft.ordered[0].time_us) = ((1 << 53) + 1, (1 << 60) + 1);
+        draft.operation.nonce = (1 << 53) + 1;
+        draft.ordered[0].time_us = (1 << 60) + 1;
     });
     cases.draft("the largest numbers", true, |draft| {
-        (draft.operation.nonce, draft.operation.index) = (u64::MAX, u32::MAX);
+        draft.operation.nonce = u64::MAX;
+        draft.operation.index = u32::MAX;
         let header = &mut draft.ordered[0];
-        (header.view, header.time_us, header.sequence) = (u64::MAX, u64::MAX, u64::MAX);
+        header.view = u64::MAX;
+        header.time_us = u64::MAX;
+        header.sequence = u64::MAX;
         header.leader = u16::MAX;
         header.batches = vec![batch()];
         header.batches[0].lane_sequence = u64::MAX;
-        (header.batches[0].count, header.batches[0].bytes) = (u32::MAX, u32::MAX);
+        header.batches[0].count = u32::MAX;
+        header.batches[0].bytes = u32::MAX;
     });
 }
 
@@ -196,12 +202,14 @@ fn signers(cases: &mut Cases) {
 fn crafted_signatures(cases: &mut Cases) {
     let negative_zero = |first: u8| {
         let mut bytes = [0; 32];
-        (bytes[0], bytes[31]) = (first, 0x80);
+        bytes[0] = first;
+        bytes[31] = 0x80;
         bytes
     };
     // p + 1, which stands for 1.
     let mut not_reduced = [0xff; 32];
-    (not_reduced[0], not_reduced[31]) = (0xee, 0x7f);
+    not_reduced[0] = 0xee;
+    not_reduced[31] = 0x7f;
     for (about, secret, torsion, spelled) in [
         ("a commitment with a part of order 8", 5, 1, None),
         ("a commitment with a part of order 2", 5, 4, None),
@@ -225,7 +233,8 @@ fn crafted_signatures(cases: &mut Cases) {
         let mut carry = 0;
         for (byte, add) in receipt.replies[1].signature.0[32..].iter_mut().zip(order) {
             let sum = u16::from(*byte) + u16::from(add) + carry;
-            (*byte, carry) = (sum.to_le_bytes()[0], sum >> 8);
+            *byte = sum.to_le_bytes()[0];
+            carry = sum >> 8;
         }
     });
 }
@@ -300,7 +309,8 @@ fn members_keys(cases: &mut Cases) {
     let small = |at: usize| EIGHT_TORSION[at].compress().0;
     let not_reduced = |y: u8| {
         let mut bytes = [0xff; 32];
-        (bytes[0], bytes[31]) = (0xed + y, 0x7f);
+        bytes[0] = 0xed + y;
+        bytes[31] = 0x7f;
         bytes
     };
     // The lowest number above 1 that stands for a point.

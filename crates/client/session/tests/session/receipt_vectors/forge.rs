@@ -54,7 +54,8 @@ impl Forge {
     /// Of any committee whose keys are among the first eight.
     pub fn of(committee: &Committee) -> Self {
         let keys = committee.members.iter().map(|member| pair_of(&member.consensus_key)).collect();
-        let (members, mode) = (committee.members.to_vec(), committee.mode as u8);
+        let members = committee.members.to_vec();
+        let mode = committee.mode as u8;
         Self { keys, members, mode, later: Some(committee.clone()), ..Self::new(0) }
     }
 
@@ -96,7 +97,8 @@ impl Forge {
             Digest([7; 32])
         );
         for Member { consensus_key, link_key } in &self.members {
-            let (consensus, link) = (consensus_key.to_hex(), link_key.to_hex());
+            let consensus = consensus_key.to_hex();
+            let link = link_key.to_hex();
             writeln!(text, "\n[[member]]\nconsensus_key = \"{consensus}\"\nlink_key = \"{link}\"").unwrap();
             text.push_str("address = \"127.0.0.1:4100\"\n");
         }
@@ -108,7 +110,8 @@ impl Forge {
     }
 
     pub fn vote(&self, phase: Phase, header: &HeaderPart, replica: u16) -> SignaturePart {
-        let (view, sequence) = (View(header.view), Sequence(header.sequence));
+        let view = View(header.view);
+        let sequence = Sequence(header.sequence);
         let body = Vote { phase, view, sequence, id: id_of(header), replica: ReplicaId(replica) };
         let signed = sign_body(&self.keys[usize::from(replica)], &self.domain(), body);
         SignaturePart { replica, signature: Hex(signed.signature.0) }
@@ -123,7 +126,8 @@ impl Forge {
             answer: answer_digest(&receipt.result.answer),
         };
         let result_root = walk(leaf.digest(), &receipt.result_path);
-        let (sequence, id) = (Sequence(executed.sequence), id_of(executed));
+        let sequence = Sequence(executed.sequence);
+        let id = id_of(executed);
         Reply { sequence, id, result_root, replica: ReplicaId(replica) }
     }
 
@@ -143,11 +147,13 @@ impl Forge {
         torsion: usize,
         spelled: Option<[u8; 32]>,
     ) -> SignaturePart {
-        let (body, own) = (Self::reply_body(receipt, replica), &self.keys[usize::from(replica)]);
+        let body = Self::reply_body(receipt, replica);
+        let own = &self.keys[usize::from(replica)];
         let bytes = self.domain().signing_bytes(body.kind(), &body.digest());
         let mut half = [0; 32];
         half.copy_from_slice(&Sha512::digest(*own.seed())[..32]);
-        let (a, r) = (Scalar::from_bytes_mod_order(clamp_integer(half)), Scalar::from(secret));
+        let a = Scalar::from_bytes_mod_order(clamp_integer(half));
+        let r = Scalar::from(secret);
         let commitment: EdwardsPoint = ED25519_BASEPOINT_POINT * r + EIGHT_TORSION[torsion];
         let commitment = spelled.unwrap_or(commitment.compress().0);
         let hash =
@@ -188,8 +194,10 @@ impl Forge {
     pub fn receipt_with_root(&self, draft: Draft, root: Digest) -> Receipt {
         let Draft { operation, payload_path, mut ordered, released, result, result_path } = draft;
         ordered[0].payload_root = Hex(root.0);
-        let (format, cluster) = (FORMAT.into(), Hex(self.cluster().0));
-        let (ordered, released) = (self.proof(ordered), released.map(|headers| self.proof(headers)));
+        let format = FORMAT.into();
+        let cluster = Hex(self.cluster().0);
+        let ordered = self.proof(ordered);
+        let released = released.map(|headers| self.proof(headers));
         let replies = Vec::new();
         let mut receipt = Receipt {
             format,

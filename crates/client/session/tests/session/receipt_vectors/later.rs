@@ -48,7 +48,8 @@ impl Past {
 
     /// One more change, at this sequence. `spoil` alters it once it is approved.
     fn then(&self, sequence: u64, change: Change, spoil: impl FnOnce(&mut SignedChange)) -> Self {
-        let (mut past, old) = (self.clone(), self.committees.last().unwrap());
+        let mut past = self.clone();
+        let old = self.committees.last().unwrap();
         let forge = Forge::of(old);
         let approve = |id: ReplicaId| {
             let body = change.approval_of(id);
@@ -100,7 +101,8 @@ impl Past {
     fn toml(&self) -> String {
         let proofs = self.epoch_proofs.iter().map(|(_, proof)| proof.clone());
         let lineage = CommitteeChain::of(&Verifier::default(), self.committees[0].clone(), proofs).unwrap();
-        let (committee, n) = (lineage.present().clone(), lineage.present().members.len());
+        let committee = lineage.present().clone();
+        let n = lineage.present().members.len();
         let mut file = CommitteeFile::parse(&Forge::new(n.max(4)).toml()).unwrap();
         file.addresses = (0..n).map(|id| format!("127.0.0.1:{}", 4100 + id)).collect();
         file.committee = committee;
@@ -208,7 +210,8 @@ fn altered(first: &Past, second: &Past) -> Vec<Case> {
         change(&mut receipt, &mut lineage);
         case(about, false, first, &Receipt { lineage: Some(lineage), ..receipt })
     };
-    let (old, new) = (Forge::of(&second.committees[0]), Forge::of(&second.committees[1]));
+    let old = Forge::of(&second.committees[0]);
+    let new = Forge::of(&second.committees[1]);
     vec![
         alter("a border with one COMMIT less", &|_, lineage| lineage.borders[0].commits.truncate(2)),
         alter("a border with one COMMIT more", &|_, lineage| {
@@ -223,7 +226,8 @@ fn altered(first: &Past, second: &Past) -> Vec<Case> {
         }),
         alter("another first committee", &|_, lineage| lineage.first.0[0] ^= 1),
         alter("a lineage without a border", &|receipt, lineage| {
-            (receipt.replies, lineage.borders) = (first.receipt(0, 12).replies, Vec::new());
+            receipt.replies = first.receipt(0, 12).replies;
+            lineage.borders = Vec::new();
         }),
         alter("a lineage in the first format", &|receipt, _| receipt.format = first.receipt(0, 12).format),
         alter("a later receipt of another cluster", &|receipt, _| receipt.cluster = Hex(digest("other").0)),

@@ -11,9 +11,11 @@ fn climb(operation: &OperationPart) -> (Vec<Step>, Digest) {
     let OperationPart { session, nonce, index, request, author, query, payload } = operation;
     let author = (author != session).then_some(author.0);
     let head = borsh::to_vec(&(2u8, request.0, index, query, author)).unwrap();
-    let (mut steps, mut node) = (Vec::new(), Digest::of_parts(&[&head, &payload.0]));
+    let mut steps = Vec::new();
+    let mut node = Digest::of_parts(&[&head, &payload.0]);
     for level in 0..5u8 {
-        let (position, mut bytes) = (index / 4u32.pow(level.into()) % 4, vec![3]);
+        let position = index / 4u32.pow(level.into()) % 4;
+        let mut bytes = vec![3];
         for child in 0..4u8 {
             let sibling = Hex(Digest::of(&[level, child]).0);
             match u32::from(child).cmp(&position) {

@@ -12,7 +12,8 @@ pub fn spellings(cases: &mut Cases) {
     let receipt = serde_json::to_string(&forge.receipt(Draft::new())).unwrap();
     let committee = forge.toml();
     let mut add = |about: &str, holds: bool, receipt: String| {
-        let (about, committee) = (about.into(), committee.clone());
+        let about = about.into();
+        let committee = committee.clone();
         cases.0.push(Case { about, committee, receipt, holds });
     };
     let replaced = |from: &str, to: &str| {

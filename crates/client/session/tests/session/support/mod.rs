@@ -155,14 +155,16 @@ impl Cluster {
     /// The results at these places of a block, which begin with a request's first operation.
     pub fn bundle(&self, block: &Executed, places: Range<usize>) -> Bundle {
         let leaves = block.results.iter().map(|result| result.leaf.digest()).collect();
-        let (mut place, results) = (places.start, &block.results[places.clone()]);
+        let mut place = places.start;
+        let results = &block.results[places.clone()];
         let requests = results.chunk_by(|one, next| one.leaf.is_followed_by(&next.leaf));
         let results = requests.map(|request| {
             let position = u32::try_from(place).unwrap();
             place += request.len();
             let Result { session, nonce, ref leaf, .. } = request[0];
             let operations = request.iter().map(|result| {
-                let (kind, answer) = (result.leaf.kind, result.answer.clone());
+                let kind = result.leaf.kind;
+                let answer = result.answer.clone();
                 OperationOutcome { kind, answer }
             });
             let operations = BoundedVec::new(operations.collect()).unwrap();

@@ -147,7 +147,9 @@ impl Executor {
         let (sequence, _) =
             self.committees.last().filter(|_| !injected_bugs::is_on(Bug::FinalStateWithheld))?;
         let state = self.checkpoints.all().iter().find(|state| state.sequence() == *sequence)?;
-        let (id, state_root, votes) = (state.header().body.id(), state.state_root(), BoundedVec::default());
+        let id = state.header().body.id();
+        let state_root = state.state_root();
+        let votes = BoundedVec::default();
         self.checkpoints.manifest(&CheckpointCertificate { sequence: *sequence, id, state_root, votes })
     }
 

@@ -144,7 +144,9 @@ fn check_origin(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<()
             Err(ExecutionError::OtherOrigin { found: found.sequence, ours: config.origin.sequence })
         }
         None if config.origin != SequenceOffset::default() && !is_used => {
-            let (sequence, state_root, votes) = (Sequence(0), Digest::ZERO, BoundedVec::default());
+            let sequence = Sequence(0);
+            let state_root = Digest::ZERO;
+            let votes = BoundedVec::default();
             let any = CheckpointCertificate { sequence, id: config.genesis, state_root, votes };
             Ok(backend.commit(Writes::from([
                 (layout::ORIGIN.to_vec(), Some(encode(&config.origin).into())),

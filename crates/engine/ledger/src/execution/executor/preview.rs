@@ -20,8 +20,10 @@ impl Executor {
         }
         self.try_initialize()?;
         self.sessions.write_back(&mut self.store);
-        let (origin, sequence) = (self.config.origin, self.executed.sequence.next());
-        let (application, monitor) = (&*self.application, self.monitor.as_deref());
+        let origin = self.config.origin;
+        let sequence = self.executed.sequence.next();
+        let application = &*self.application;
+        let monitor = self.monitor.as_deref();
         // E23: the final block has no requests, so it fires no timers once a logic is declared.
         let fires_timers = self.logic.declared().is_none();
         let previewed = self.store.preview(|store| {

@@ -77,7 +77,8 @@ impl ReadView {
         reading: &Reading,
     ) -> Result<Option<(Answer, Option<ReadSet>)>, ExecutionError> {
         assert!(reading.is_for_application(), "only the executor answers other queries");
-        let (store, reads) = (self.reader(), matches!(reading, Reading::Watched(_)).then(RefCell::default));
+        let store = self.reader();
+        let reads = matches!(reading, Reading::Watched(_)).then(RefCell::default);
         let view = QueryView { store: &store, caller: reading.caller(), time: store.time(), reads };
         let answer = ask(application, &view, query);
         Ok(if self.is_closed() { None } else { Some((answer?, view.reads.map(RefCell::into_inner))) })
@@ -94,7 +95,8 @@ impl Executor {
         if matches!(reading, Reading::Watched(_)) {
             self.store.written.start();
         }
-        let (sequence, time) = (self.executed(), self.view(None).time);
+        let sequence = self.executed();
+        let time = self.view(None).time;
         Ok(self.store.read_view(sequence, time)?)
     }
 

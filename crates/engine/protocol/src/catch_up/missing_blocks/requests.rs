@@ -122,7 +122,8 @@ impl Replica {
         let holds_some = entry.is_some_and(|entry| lacking.len() < entry.parts.len());
         // C5: when far behind, fetch committed blocks as a range, even if their headers are known.
         let is_far = height.since(self.chain.committed) > RANGE_FROM_SLOTS && !self.takes_one_by_one(height);
-        let (now, retry_us) = (self.now, self.fetch_retry_us());
+        let now = self.now;
+        let retry_us = self.fetch_retry_us();
         let is_one_by_one = self.catch_up.one_by_one_until.is_some();
         let is_paused = is_one_by_one || self.catch_up.range.as_ref().is_some_and(RangeFetch::is_paused);
         let me = self.config.me;
@@ -139,9 +140,10 @@ impl Replica {
             piece_fetch.add_sources(all);
         }
         piece_fetch.wait(now, retry_us);
-        let (is_repeated, is_missing_everywhere) =
-            (piece_fetch.is_repeated(), piece_fetch.completes_round(ROUNDS_UNANSWERED));
-        let (source, sources) = (piece_fetch.source(), piece_fetch.sources.clone());
+        let is_repeated = piece_fetch.is_repeated();
+        let is_missing_everywhere = piece_fetch.completes_round(ROUNDS_UNANSWERED);
+        let source = piece_fetch.source();
+        let sources = piece_fetch.sources.clone();
         if is_missing_everywhere {
             self.report_missing(height, Some(piece));
             if !is_far {

@@ -103,7 +103,8 @@ pub fn chain(
 ) -> Vec<Arc<Block>> {
     let mut parent = genesis;
     let blocks = (1..).zip(blocks).map(|(sequence, (mut header, batches))| {
-        (header.body.sequence, header.body.parent) = (Sequence(sequence), parent);
+        header.body.sequence = Sequence(sequence);
+        header.body.parent = parent;
         parent = header.body.id();
         Arc::new(Block { header, batches: BoundedVec::truncated(batches) })
     });
@@ -147,7 +148,8 @@ pub(super) fn sign(draft: Draft) -> (Message, bool) {
         Draft::Commit(vote) => Message::Commit(signed(vote)),
         Draft::Suspect(suspect) => Message::Suspect(signed(suspect)),
         Draft::ViewChange { head, certificate, timeout } => {
-            let (head, certificate) = (signed(head), certificate.map(|certificate| *certificate));
+            let head = signed(head);
+            let certificate = certificate.map(|certificate| *certificate);
             Message::ViewChange(Box::new(ViewChange { head, certificate, timeout: *timeout }))
         }
         Draft::NewView { body, certificate } => {

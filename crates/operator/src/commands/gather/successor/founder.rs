@@ -51,7 +51,8 @@ impl Gather {
         hooks: &dyn Hooks,
         output: Output,
     ) -> Result<(), Failure> {
-        let (home, terminal) = (NodeDir::new(&self.home), Terminal::new(output));
+        let home = NodeDir::new(&self.home);
+        let terminal = Terminal::new(output);
         let history = History::open(&home, backup.as_ref(), hooks)?;
         let dir = ReplicaDir::open_survivor(&self)?;
         if history.last().0 == 0 || history.last() < home.lineage()?.base().sequence {
@@ -83,7 +84,8 @@ impl Gather {
             second_attempt::record_meeting(&home, &invitation.secret)?;
         }
         if let Some(latest) = home.handovers()?.first() {
-            let (origin, text) = (latest.record.origin, describe_history(&latest.record));
+            let origin = latest.record.origin;
+            let text = describe_history(&latest.record);
             let event = json!({"event": "succeeded", "block": origin.sequence.0, "time_us": origin.time.0, "unheard": unheard});
             terminal.event(event, &text)?;
         }
@@ -94,7 +96,8 @@ impl Gather {
 impl Founder<'_> {
     /// Binds the directory to the successor, and returns the names of the members that stayed away.
     async fn run(mut self, hooks: &dyn Hooks) -> Result<Vec<String>, Failure> {
-        let (home, mut invitation) = (self.dir.home.clone(), self.invitation()?);
+        let home = self.dir.home.clone();
+        let mut invitation = self.invitation()?;
         let mut meeting = None;
         if !self.is_complete() {
             if self.options.expect.is_empty() && !Terminal::is_interactive() {
@@ -117,7 +120,8 @@ impl Founder<'_> {
             ));
         }
         let Learner { member, address, http, name } = self.dir.identity()?;
-        let (founder, machines) = (MemberEntry { member, address }, self.ready().count().min(MAX_APPLICANTS));
+        let founder = MemberEntry { member, address };
+        let machines = self.ready().count().min(MAX_APPLICANTS);
         self.history.warn_of_incomplete_lock(self.history.last());
         self.history = self.history.up_to_lock(&home, hooks)?;
         let cluster = succession::found(
@@ -138,7 +142,8 @@ impl Founder<'_> {
 
     /// Returns the meeting's invitation, which names no committee and so admits nobody to one.
     fn invitation(&self) -> Result<OpenInvitation, Failure> {
-        let (home, committee) = (self.dir.home.root(), Digest::ZERO);
+        let home = self.dir.home.root();
+        let committee = Digest::ZERO;
         let saved = OpenInvitation::load(home);
         if let Some(saved) = saved.filter(|saved| saved.committee == committee && now_us() < saved.expires.0)
         {
@@ -154,7 +159,8 @@ impl Founder<'_> {
         let https = Settings::load(&self.dir.home.config())?.https.map(|https| https.host.address());
         let Routes { route, outside_relays, member_relays } =
             Routes::of(&self.dir.home, self.dir.identity()?.address)?.without_other_members(https.as_deref());
-        let (cluster, inviter) = (self.history.replica.committee().cluster_id(), self.dir.own.link_key);
+        let cluster = self.history.replica.committee().cluster_id();
+        let inviter = self.dir.own.link_key;
         let token = JoinToken {
             cluster,
             inviter,
@@ -209,7 +215,8 @@ impl Founder<'_> {
     }
 
     async fn wait_for_machines(&mut self, meeting: &mut Meeting) -> Result<(), Failure> {
-        let (terminal, may_end) = (self.terminal, self.options.expect.is_empty());
+        let terminal = self.terminal;
+        let may_end = self.options.expect.is_empty();
         terminal.discard_input().await;
         while !self.is_complete() {
             self.show_machines()?;

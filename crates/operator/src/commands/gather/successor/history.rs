@@ -123,7 +123,8 @@ impl History {
             )),
             _ => {}
         }
-        let ((last, id), taken) = (self.replica.executed(), &record.checkpoint);
+        let (last, id) = self.replica.executed();
+        let taken = &record.checkpoint;
         let problem = if taken.sequence < last {
             format!(
                 "has started after block {}, but this machine has the history up to block {}",

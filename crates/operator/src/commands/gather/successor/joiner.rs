@@ -183,10 +183,11 @@ impl Joiner<'_> {
                 Err(error) => return Ok(Err(error.to_string())),
             };
         clocks::compare(&self.connector, token).await?;
-        let (key, last) =
-            (self.dir.home.keys()?.consensus, self.history.as_ref().map_or(Sequence(0), History::last));
+        let key = self.dir.home.keys()?.consensus;
+        let last = self.history.as_ref().map_or(Sequence(0), History::last);
         let shared = self.history.as_ref().filter(|history| may_receive_blocks(history, token));
-        let (mut locked, mut page) = (shared.map(History::locked_pages).unwrap_or_default(), Page::default());
+        let mut locked = shared.map(History::locked_pages).unwrap_or_default();
+        let mut page = Page::default();
         loop {
             // Until the last page of the lock, the offer includes it, so that the founder waits.
             let offered =

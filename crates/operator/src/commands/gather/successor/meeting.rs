@@ -77,7 +77,8 @@ impl Meeting {
             Limits { clients_max: CONNECTIONS_MAX, unfinished_timeout: PAGE_TIMEOUT, ..Limits::default() };
         let alone =
             LinksConfig { me: ReplicaId(0), cluster: old.into(), members: Vec::new(), limits, urgent: None };
-        let (key, (accepted, clients)) = (LinkKey::new(home.keys()?.link), mpsc::channel(CONNECTIONS_MAX));
+        let key = LinkKey::new(home.keys()?.link);
+        let (accepted, clients) = mpsc::channel(CONNECTIONS_MAX);
         let links = outvote_transport::bind(config.network.listen)
             .map(|listener| Port::new(Some(listener), endpoint.connector()))
             .and_then(|port| Links::start(alone, &key, port, Arc::new(|_: LinkEvent| ()), Some(accepted)))
@@ -121,7 +122,8 @@ impl ConnectionHandler {
     /// Serves one connection until it breaks, is evicted, or sends something else than offers.
     async fn serve(self, client: ClientConnection) -> Option<()> {
         let ClientConnection { mut reader, mut writer, mut displaced, .. } = client;
-        let (mut waiting, mut bytes) = (Vec::new(), 0);
+        let mut waiting = Vec::new();
+        let mut bytes = 0;
         loop {
             let frame = tokio::select! {
                 frame = reader.next() => frame.ok()??,

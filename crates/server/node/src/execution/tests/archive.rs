@@ -164,7 +164,8 @@ fn a_deferred_request_of_a_new_session_is_not_recorded_as_finished() {
     let archive = TestArchive::open(store()).unwrap();
     let session = PublicKey([1; 32]);
     let refused = |nonce, answer: Answer| {
-        let (kind, request) = (ResultKind::Refused, Digest::ZERO);
+        let kind = ResultKind::Refused;
+        let request = Digest::ZERO;
         ExecutedOperation {
             session,
             nonce: Nonce(nonce),
@@ -206,12 +207,14 @@ fn varied_results(operations: u32) -> Vec<ExecutedOperation> {
 fn the_results_of_long_requests_are_stored_compactly_and_read_back_unchanged() {
     let store = store();
     let reader = store.reader();
-    let (tables, mut archive) = (archive_store(reader.clone()), TestArchive::open(store).unwrap());
+    let tables = archive_store(reader.clone());
+    let mut archive = TestArchive::open(store).unwrap();
     for (at, operations, format) in [(1, 1, None), (2, 16, None), (3, 100, Some(encode(&4u32)))] {
         archive.add(block(at), None, varied_results(operations));
         let added = archive.archive.block(Sequence(at)).unwrap().unwrap();
         archive.flush(Writes::default()).unwrap();
-        let (plain, stored) = (encode(&*added), read_rows(&*tables, Sequence(at)).unwrap().unwrap());
+        let plain = encode(&*added);
+        let stored = read_rows(&*tables, Sequence(at)).unwrap().unwrap();
         assert!(if format.is_some() { stored.len() < plain.len() / 4 } else { stored == plain });
         assert_eq!(reader.get("state", b"\x00mformat").unwrap(), format);
         assert_eq!(encode(&*archive.archive.block(Sequence(at)).unwrap().unwrap()), plain);
@@ -225,7 +228,8 @@ fn the_results_of_long_requests_are_stored_compactly_and_read_back_unchanged() {
 #[test]
 fn a_malformed_compact_block_is_reported() {
     let first = store();
-    let (tables, mut archive) = (archive_store(first.reader()), TestArchive::open(first).unwrap());
+    let tables = archive_store(first.reader());
+    let mut archive = TestArchive::open(first).unwrap();
     archive.add(block(1), None, varied_results(20));
     archive.flush(Writes::default()).unwrap();
     let good = read_rows(&*tables, Sequence(1)).unwrap().unwrap();
@@ -246,8 +250,11 @@ fn a_malformed_compact_block_is_reported() {
 #[test]
 fn a_block_deleted_during_a_read_is_either_complete_or_absent() {
     let mut store = store();
-    let (archive, at, bytes) = (archive_store(store.reader()), Sequence(7), vec![5u8; 1 << 20]);
-    let (is_over, reads) = (AtomicBool::new(false), AtomicU32::new(0));
+    let archive = archive_store(store.reader());
+    let at = Sequence(7);
+    let bytes = vec![5u8; 1 << 20];
+    let is_over = AtomicBool::new(false);
+    let reads = AtomicU32::new(0);
     std::thread::scope(|scope| {
         let reading = scope.spawn(|| {
             while !is_over.load(Ordering::Relaxed) {
@@ -280,8 +287,8 @@ fn a_block_deleted_during_a_read_is_either_complete_or_absent() {
 #[test]
 fn a_request_is_found_in_the_last_block_that_finished_it() {
     let mut store = store();
-    let (archive, [ann, bob, eve]) =
-        (archive_store(store.reader()), [1, 2, 3].map(|name| PublicKey([name; 32])));
+    let archive = archive_store(store.reader());
+    let [ann, bob, eve] = [1, 2, 3].map(|name| PublicKey([name; 32]));
     let find =
         |session: PublicKey, nonce| ended_at(&*archive, &session, Nonce(nonce)).unwrap().map(|at| at.0);
     assert_eq!(find(ann, 1), None);

@@ -60,7 +60,8 @@ pub(super) struct TestArchive {
 impl TestArchive {
     /// Opens the archive in this database.
     pub(super) fn open(store: StateStore) -> Result<Self, NodeError> {
-        let (stored, pending) = (archive_store(store.reader()), PendingBlocks::default());
+        let stored = archive_store(store.reader());
+        let pending = PendingBlocks::default();
         let backend = archiving_backend(store, pending.clone(), Duration::ZERO).map_err(NodeError::Thread)?;
         Ok(Self { archive: Archive::open(pending, stored, Sequence(0))?, backend })
     }
@@ -72,7 +73,8 @@ impl TestArchive {
         certificate: Option<Certificate>,
         results: Vec<ExecutedOperation>,
     ) {
-        let (id, sequence) = (block.header.body.id(), block.header.body.sequence);
+        let id = block.header.body.id();
+        let sequence = block.header.body.sequence;
         let result = BlockResult {
             sequence,
             id,
@@ -110,7 +112,8 @@ impl TestExecution {
         committee: CommitteeFile,
         application: impl Application,
     ) -> Result<Self, NodeError> {
-        let (directory, clock) = (Arc::new(DataLock::open(home)?.0), Clock::start());
+        let directory = Arc::new(DataLock::open(home)?.0);
+        let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let quorum = committee.committee.quorum().map_err(NodeError::Size)?;
         let state = first_member(committee, home.into());

@@ -41,15 +41,20 @@ fn queries_hold_few_views_and_are_given_up_after_a_minute() {
         "../../../../../../testing/vectors/receipt-example-committee.toml"
     ))
     .unwrap();
-    let (config, (starts, started)) = (ExecutorConfig::new(&committee.committee), channel());
+    let config = ExecutorConfig::new(&committee.committee);
+    let (starts, started) = channel();
     let open =
         || Executor::open(Box::new(MemoryBackend::new()), Box::new(Endless(starts.clone())), config).unwrap();
-    let (clock, (failed, failures)) = (Clock::start(), channel());
+    let clock = Clock::start();
+    let (failed, failures) = channel();
     let supervisor = Supervisor::new(move |error| drop(failed.send(error)));
     let threads = QueryThreads::start(&open(), &supervisor, clock, Arc::default(), Box::new(|| ()));
-    let (mut threads, mut views, mut responses) = (threads.unwrap().unwrap(), Vec::new(), Vec::new());
+    let mut threads = threads.unwrap().unwrap();
+    let mut views = Vec::new();
+    let mut responses = Vec::new();
     for number in 0..20 {
-        let (view, (respond, response)) = (open().read_view(&Reading::Anonymous).unwrap(), channel());
+        let view = open().read_view(&Reading::Anonymous).unwrap();
+        let (respond, response) = channel();
         views.push(Arc::downgrade(&view));
         responses.push(response);
         let to: LookupCallback = Box::new(move |_, found| drop(respond.send(found)));

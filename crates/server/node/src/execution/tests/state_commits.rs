@@ -209,7 +209,8 @@ pub(super) fn block(parent: Digest, sequence: u64) -> Block {
 // not wait for it.
 #[test]
 fn clients_are_notified_of_a_block_while_its_checkpoint_waits_for_the_disk() {
-    let (home, file) = (tempfile::tempdir().unwrap(), File::default());
+    let home = tempfile::tempdir().unwrap();
+    let file = File::default();
     let store = StateStore::on_backend(file.clone(), "the state", StateOptions::default()).unwrap();
     let committee = include_str!("../../../../../../testing/vectors/receipt-example-committee.toml");
     let mut committee = CommitteeFile::parse(committee).unwrap();
@@ -290,7 +291,8 @@ fn session_lookups_run_after_blocks_have_had_their_time() {
 // Faults: F-S08
 #[test]
 fn a_query_that_hits_a_corrupt_database_stops_the_replica() {
-    let (home, file) = (tempfile::tempdir().unwrap(), File::default());
+    let home = tempfile::tempdir().unwrap();
+    let file = File::default();
     let options = StateOptions { cache_bytes: 1 << 16, ..StateOptions::default() };
     let mut store = StateStore::on_backend(file.clone(), "the state", options).unwrap();
     // Far more than the cache holds, and where sessions are looked for.

@@ -60,7 +60,8 @@ impl ClockGuard {
             let _ = fs::remove_file(directory.path().join(TIMELINE_FILE));
             return None;
         }
-        let (timeline, directory) = (load(directory.path()).unwrap_or_default(), Arc::clone(directory));
+        let timeline = load(directory.path()).unwrap_or_default();
+        let directory = Arc::clone(directory);
         Some(Self { directory, clock, origin_us: Arc::default(), timeline, saved_at: None }.check())
     }
 
@@ -72,7 +73,8 @@ impl ClockGuard {
     pub(crate) async fn run(mut self) {
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            let (now, wall) = (self.clock.now(), Clock::wall());
+            let now = self.clock.now();
+            let wall = Clock::wall();
             let has_jumped =
                 self.block_clock().expected(now).is_some_and(|time| time.0.abs_diff(wall.0) > TOLERANCE_US);
             if has_jumped || self.timeline.jump.is_some() || self.is_save_due(now) {
@@ -95,7 +97,8 @@ impl ClockGuard {
     }
 
     fn check(mut self) -> Self {
-        let (data, was_ahead) = (self.directory.path(), self.timeline.ignored_jump().is_some());
+        let data = self.directory.path();
+        let was_ahead = self.timeline.ignored_jump().is_some();
         // A file that was created before the jump confirms nothing.
         let is_confirmed = fs::remove_file(data.join(ACCEPT_FILE)).is_ok() && was_ahead;
         let now = self.clock.now();

@@ -55,7 +55,8 @@ impl DiskStatus {
             DiskLevel::NearlyFull => "the disk is nearly full",
             DiskLevel::Full => "the disk is full, so the replica does not vote on requests",
         };
-        let (free, needed) = (self.free_bytes >> 20, self.min_free_bytes >> 20);
+        let free = self.free_bytes >> 20;
+        let needed = self.min_free_bytes >> 20;
         Some(format!("{condition} ({free} MiB are free, and new writes need {needed} MiB)"))
     }
 }

@@ -59,7 +59,8 @@ pub(super) fn copy(
     (id, size): Listed,
     pace: Pace<'_>,
 ) -> Result<Copied, BackupError> {
-    let ([manifest_path, path], source) = (paths(to, id), BlobReader::new(from));
+    let [manifest_path, path] = paths(to, id);
+    let source = BlobReader::new(from);
     pace().map_err(cannot("write", &path))?;
     if damaged_file(to, (id, size), pace)?.is_none() {
         return Ok(Copied::Intact);
@@ -89,7 +90,8 @@ pub(super) fn damaged_file(
     (id, size): Listed,
     pace: Pace<'_>,
 ) -> Result<Option<PathBuf>, BackupError> {
-    let ([manifest_path, path], reader) = (paths(dir, id), BlobReader::new(dir));
+    let [manifest_path, path] = paths(dir, id);
+    let reader = BlobReader::new(dir);
     let Some(manifest) = reader.manifest(id)? else { return Ok(Some(manifest_path)) };
     if manifest.size() != size || !fs::metadata(&path).is_ok_and(|file| file.len() == size) {
         return Ok(Some(path));

@@ -76,7 +76,8 @@ pub(super) fn copy(
     pace: Pace<'_>,
     copied: &mut Vec<PathBuf>,
 ) -> Result<(), BackupError> {
-    let (source, target) = (from.join(name), to.join(name));
+    let source = from.join(name);
+    let target = to.join(name);
     let unreadable = cannot("read", &source);
     if name.to_string_lossy().ends_with(LOCK_FILE_ENDING) {
         return Ok(());
@@ -110,8 +111,10 @@ pub(super) fn copy(
 
 /// Returns a file's length and checksum.
 pub(super) fn measure(path: &Path, pace: Pace<'_>) -> io::Result<(u64, Digest)> {
-    let (file, mut piece) = (File::open(path)?, Vec::new());
-    let (mut bytes, mut checksum) = (0, Digest::ZERO);
+    let file = File::open(path)?;
+    let mut piece = Vec::new();
+    let mut bytes = 0;
+    let mut checksum = Digest::ZERO;
     while (&file).take(PIECE_BYTES).read_to_end(&mut piece)? > 0 {
         pace()?;
         bytes += piece.len() as u64;

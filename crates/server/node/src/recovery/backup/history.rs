@@ -90,7 +90,9 @@ impl Capture {
             BackupBase::Stable(state, certificate) => (state, certificate.votes.clone()),
             BackupBase::Own(state) => (state, BoundedVec::default()),
         };
-        let (header, sequence, earlier) = (state.header().clone(), state.sequence(), generation.handovers()?);
+        let header = state.header().clone();
+        let sequence = state.sequence();
+        let earlier = generation.handovers()?;
         let record = HandoverRecord {
             committee: generation.lineage()?.committee_of_block(sequence).clone(),
             checkpoint: CheckpointCertificate {
@@ -145,7 +147,8 @@ impl Blocks {
     }
 
     fn read_part<T: BorshDeserialize>(&mut self) -> Result<T, BackupError> {
-        let (mut length, mut bytes) = ([0; 4], Vec::new());
+        let mut length = [0; 4];
+        let mut bytes = Vec::new();
         let read = self.from.read_exact(&mut length).and_then(|()| {
             let length = u64::from(u32::from_le_bytes(length)).min(MAX_BLOCK_BYTES as u64);
             self.from.by_ref().take(length).read_to_end(&mut bytes)
@@ -239,7 +242,8 @@ impl Proven {
             let empty = Self { is_state_certified: true, ..Self::default() };
             return if starts_empty { Ok(empty) } else { Err(BackupError::damaged(&path, "is missing")) };
         };
-        let (header, checkpoint) = (state.head().header.clone(), state.head().record.checkpoint.clone());
+        let header = state.head().header.clone();
+        let checkpoint = state.head().record.checkpoint.clone();
         // H17: the next committee signs the checkpoint at an epoch's final block.
         let is_signed =
             [checkpoint.sequence, Sequence(checkpoint.sequence.0.saturating_add(1))].into_iter().any(|at| {

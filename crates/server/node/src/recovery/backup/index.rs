@@ -125,7 +125,8 @@ impl Index {
 
     /// Returns `None` if the directory has no index.
     pub(crate) fn read(dir: &Path) -> Result<Option<Self>, BackupError> {
-        let (path, mut bytes) = (Self::path(dir), Vec::new());
+        let path = Self::path(dir);
+        let mut bytes = Vec::new();
         match File::open(&path).and_then(|file| file.take(INDEX_BYTES_MAX).read_to_end(&mut bytes)) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             read => read.map_err(cannot("read", &path))?,

@@ -51,7 +51,8 @@ pub(super) fn summarise(
     blobs: &[Listed],
     summary: Summary,
 ) -> Result<Summary, BackupError> {
-    let (lineage, origin) = (generation.lineage()?, origin_of(&generation.handovers()?));
+    let lineage = generation.lineage()?;
+    let origin = origin_of(&generation.handovers()?);
     let last = proven.header.as_ref().map(|header| &header.body);
     let end = last.map_or(origin, |header| origin.after(header));
     Ok(Summary {
@@ -120,11 +121,12 @@ impl Backup {
             .then(|| Lock::for_path(dir).ok())
             .flatten()
             .filter(|lock| lock.lock_shared().is_ok());
-        let (index, mut damage) = (read_index(dir)?, Vec::new());
+        let index = read_index(dir)?;
+        let mut damage = Vec::new();
         let number =
             index.as_ref().map_or_else(|| last_complete_generation(dir), |index| Ok(index.generation))?;
-        let (generation, blob_dir) =
-            (NodeDir::new(dir.join(generation_name(number))), dir.join(DIRECTORY_NAME));
+        let generation = NodeDir::new(dir.join(generation_name(number)));
+        let blob_dir = dir.join(DIRECTORY_NAME);
         let intact = if let Some(index) = &index {
             intact_files(index, generation.root(), &mut damage)?
         } else {
@@ -132,7 +134,8 @@ impl Backup {
             damage.push(format!("{} {problem}", Index::path(dir).display()));
             ReplicaFile::backed_up().chain([ReplicaFile::Outcomes]).map(|file| file.path().into()).collect()
         };
-        let (proven, mut blobs) = (Proven::verify(&generation, UNPACED)?, Vec::new());
+        let proven = Proven::verify(&generation, UNPACED)?;
+        let mut blobs = Vec::new();
         let has_list = intact.iter().any(|name| name == Path::new(blobs::LIST));
         for blob in if has_list { blobs::read_list(generation.root()) } else { blobs::find(&blob_dir) }? {
             match blobs::damaged_file(&blob_dir, blob, UNPACED)? {
@@ -172,7 +175,8 @@ impl Backup {
     /// # Errors
     /// Fails if a file cannot be copied.
     pub fn stage(&mut self, staging: Staging) -> Result<(), BackupError> {
-        let (from, to) = (self.generation.root(), staging.home());
+        let from = self.generation.root();
+        let to = staging.home();
         let is_copied = |name: &&PathBuf| ReplicaFile::restored().any(|part| name.starts_with(part));
         self.intact.iter().filter(is_copied).try_for_each(|name| copy_entry(from, to.root(), name))?;
         self.staging = Some(staging);
@@ -222,7 +226,8 @@ impl Backup {
     /// # Errors
     /// Fails if a blob cannot be written.
     pub fn copy_blobs(&self, home: &NodeDir) -> Result<(), BackupError> {
-        let (from, data) = (self.blob_directory(), home.root().join(ReplicaFile::DataFolder));
+        let from = self.blob_directory();
+        let data = home.root().join(ReplicaFile::DataFolder);
         let to = home.root().join(ReplicaFile::Blobs);
         self.blobs.iter().try_for_each(|blob| {
             files::create_dir(&data).and_then(|()| files::create_dir(&to))?;

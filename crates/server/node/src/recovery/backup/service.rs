@@ -72,7 +72,8 @@ impl Service {
             not_before: Instant::now(),
         });
         self.publish(daily.is_some());
-        let (mut answered, mut pause) = (None, POLL_MIN);
+        let mut answered = None;
+        let mut pause = POLL_MIN;
         let mut last_page = None;
         while self.wait(pause) {
             pause = (pause + pause / 8).min(POLL_MAX);
@@ -88,12 +89,14 @@ impl Service {
                 {
                     self.wait(RETRY_MIN);
                 }
-                (answered, pause) = (Some(request), POLL_MIN);
+                answered = Some(request);
+                pause = POLL_MIN;
             } else if let Some(request) =
                 TableRequest::pending(&self.home).filter(|request| last_page.as_ref() != Some(request))
             {
                 self.send_page(&request);
-                (last_page, pause) = (Some(request), POLL_MIN);
+                last_page = Some(request);
+                pause = POLL_MIN;
             } else if let Some(daily) = daily.as_mut().filter(|daily| self.is_due(daily)) {
                 self.back_up_daily(daily);
                 self.publish(true);
@@ -150,7 +153,8 @@ impl Service {
         match allowed.and_then(|()| self.back_up(&daily.dir, daily.options, &|| true)) {
             Ok(summary) => {
                 tracing::info!(dir = %daily.dir.display(), block = summary.block, "the daily backup is complete");
-                (daily.last, daily.retry) = (Some(summary), RETRY_MIN);
+                daily.last = Some(summary);
+                daily.retry = RETRY_MIN;
             }
             Err(error) => {
                 let is_lasting = error.cause() != Cause::NotReady || daily.retry == RETRY_MAX;
@@ -201,7 +205,8 @@ impl Service {
             cycle.set((duty, Instant::now()));
             Ok(())
         };
-        let (capture, discards_blocks) = (self.with_ledger(writer::capture)?, self.discards_blocks);
+        let capture = self.with_ledger(writer::capture)?;
+        let discards_blocks = self.discards_blocks;
         let blobs = || self.posted_blobs(&pace);
         writer::write(
             Source { home: &self.home, capture, blobs: &blobs, pace: &pace, discards_blocks, options },

@@ -58,8 +58,9 @@ pub fn request_entries(
         ReplicaFile::TableRequest,
         &TableRequest { id, table: table.into(), position: position.clone() },
     )?;
-    let (path, started, mut was_served) =
-        (home.root().join(ReplicaFile::TableResponse), Instant::now(), false);
+    let path = home.root().join(ReplicaFile::TableResponse);
+    let started = Instant::now();
+    let mut was_served = false;
     while started.elapsed() < RESPONSE_TIMEOUT {
         let is_alive = is_served(home);
         let response = fs::read(&path).ok().and_then(|json| serde_json::from_slice::<Response>(&json).ok());
@@ -91,7 +92,8 @@ impl TableRequest {
 
     /// Reads the requested page. Returns `None` if the state refuses the read.
     pub(crate) fn read(self, executor: &Executor) -> Result<Option<Page>, ExecutionError> {
-        let (mut page, mut bytes) = (Page { entries: Vec::new(), next_position: self.position }, 0);
+        let mut page = Page { entries: Vec::new(), next_position: self.position };
+        let mut bytes = 0;
         while page.entries.len() < PAGE_ENTRIES && bytes < PAGE_BYTES {
             let more =
                 executor.read_guarded(|state| read_entries(state, &self.table, &mut page.next_position))?;

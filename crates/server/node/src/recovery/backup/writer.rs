@@ -37,7 +37,8 @@ pub(super) struct Source<'a> {
 }
 
 pub(super) fn capture(ledger: &mut Ledger<LookupCallback>) -> Result<Option<Capture>, ExecutionError> {
-    let (executed, archive) = (ledger.executor().executed(), ledger.archive().clone());
+    let executed = ledger.executor().executed();
+    let archive = ledger.archive().clone();
     Ok(ledger.backup_base()?.map(|base| Capture { base, executed, archive }))
 }
 
@@ -130,8 +131,11 @@ fn fill(
     dir: &Path,
     generation: u64,
 ) -> Result<(Index, Vec<Listed>), BackupError> {
-    let (home, pace, taken_us) = (source.home, source.pace, Clock::wall().0);
-    let (target, blob_dir) = (NodeDir::new(dir.join(generation_name(generation))), dir.join(DIRECTORY_NAME));
+    let home = source.home;
+    let pace = source.pace;
+    let taken_us = Clock::wall().0;
+    let target = NodeDir::new(dir.join(generation_name(generation)));
+    let blob_dir = dir.join(DIRECTORY_NAME);
     files::create_dir(target.root())?;
     files::create_dir(&blob_dir)?;
     let end = capture.end(&*home.lineage()?)?;
@@ -160,7 +164,9 @@ fn fill(
         let message = "the application's `blobs` method panicked, was rejected or listed blobs out of order";
         BackupError::new(Cause::Failed, format!("{message}. Fix that method"))
     })?;
-    let (own_blobs, total, mut listed) = (home.root().join(ReplicaFile::Blobs), posted.len(), Vec::new());
+    let own_blobs = home.root().join(ReplicaFile::Blobs);
+    let total = posted.len();
+    let mut listed = Vec::new();
     let mut repaired_blobs = 0;
     for &blob in &posted {
         let copied = blobs::copy(&own_blobs, &blob_dir, blob, pace)?;

@@ -21,7 +21,9 @@ impl StoppedReplica {
         first: Sequence,
         count: usize,
     ) -> Result<(Vec<Block>, Option<Certificate>), NodeError> {
-        let (archive, mut blocks, mut bytes) = (self.ledger.archive(), Vec::new(), 0);
+        let archive = self.ledger.archive();
+        let mut blocks = Vec::new();
+        let mut bytes = 0;
         for sequence in (first.0..=self.executed().0.0).take(count) {
             let Some(archived) = archive.block(Sequence(sequence))? else { break };
             bytes += archived.block().header.body.block_bytes();

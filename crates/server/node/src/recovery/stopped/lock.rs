@@ -73,7 +73,8 @@ impl StoppedReplica {
     ) -> Result<Self, BackupError> {
         let blocks = self.locked_blocks().map(|(_, blocks)| blocks.to_vec()).unwrap_or_default();
         self.state()?;
-        let (home, folders) = (self.identity.home.clone(), self.folders.clone());
+        let home = self.identity.home.clone();
+        let folders = self.folders.clone();
         drop(self);
         copy_stopped(&home, scratch)?;
         let mut copy = Self::open_any(&NodeDir::new(scratch), application)?;

@@ -56,7 +56,8 @@ impl Offer {
         name: &str,
         last: Sequence,
     ) -> Self {
-        let ((old, secret), name) = (meeting, Blob::new(name.into()).unwrap_or_default());
+        let (old, secret) = meeting;
+        let name = Blob::new(name.into()).unwrap_or_default();
         let signed = sign_body(key, &Domain::clients(old), statement(&(secret, member, &name, last)));
         Self { secret, member, name, last, signature: signed.signature }
     }

@@ -75,11 +75,15 @@ pub fn found(
     (founder, http, name): (MemberEntry, String, String),
     (salt, machines): ([u8; 32], usize),
 ) -> Result<Digest, SeedError> {
-    let (work, earlier) = (work_directory(home), history.handovers_to_pass_on());
+    let work = work_directory(home);
+    let earlier = history.handovers_to_pass_on();
     let path = home.root().join(ReplicaFile::SuccessorState);
     let state = history.state()?.ok_or_else(|| cannot_write(&path, io::Error::other("there is no state")))?;
-    let (header, old) = (state.header().clone(), history.committee().clone());
-    let (sequence, id, state_root) = (header.body.sequence, header.body.id(), state.state_root());
+    let header = state.header().clone();
+    let old = history.committee().clone();
+    let sequence = header.body.sequence;
+    let id = header.body.id();
+    let state_root = state.state_root();
     let key = home.keys()?.consensus;
     let record = HandoverRecord {
         committee: old.clone(),
@@ -143,9 +147,10 @@ pub fn finish(home: &NodeDir) -> Result<(), SeedError> {
         return Ok(());
     }
     let work = work_directory(home);
-    let (decision, state) =
-        (home.root().join(ReplicaFile::SuccessorCommittee), home.root().join(ReplicaFile::SuccessorState));
-    let (text, file) = (committee_text(&decision)?, crate::directory::load_committee(&decision)?);
+    let decision = home.root().join(ReplicaFile::SuccessorCommittee);
+    let state = home.root().join(ReplicaFile::SuccessorState);
+    let text = committee_text(&decision)?;
+    let file = crate::directory::load_committee(&decision)?;
     let handovers = handovers_in(&text);
     let continued = handovers.first().map(|latest| latest.record.committee.cluster_id()).unwrap_or_default();
     {

@@ -51,7 +51,8 @@ impl Catalog {
         id: BlobId,
         query: Option<(Option<PublicKey>, Vec<u8>)>,
     ) -> Result<(KeptBlob, BlobAccess), BlobRefusal> {
-        let (origin, mut executed) = (self.state.identity().origin(), self.state.status.executed());
+        let origin = self.state.identity().origin();
+        let mut executed = self.state.status.executed();
         let reservation = executed.wait_for(|executed| origin.number_of(*executed) >= id.sequence());
         drop(tokio::time::timeout(LAG_TIMEOUT, reservation).await);
         let turn = if query.is_some() { &self.client_turn } else { &self.replica_turn };

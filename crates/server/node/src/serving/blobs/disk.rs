@@ -37,7 +37,8 @@ impl BlobService {
         part: Part,
         bytes: Vec<u8>,
     ) -> Result<(), BlobRefusal> {
-        let (id, length) = (blob.id, bytes.len());
+        let id = blob.id;
+        let length = bytes.len();
         let written = match part {
             // D29: `blobs.min_free` may be lower than `disk.min_free`.
             _ if self.state.status.space.is_nearly_full() => Err(BlobRefusal::DiskFull),

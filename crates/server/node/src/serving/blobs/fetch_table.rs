@@ -62,7 +62,8 @@ mod tests {
 
     #[test]
     fn a_member_starts_another_fetch_only_when_it_is_below_its_limit() {
-        let (mut table, extra) = (FetchTable::default(), blob(FETCHES_PER_PEER_MAX));
+        let mut table = FetchTable::default();
+        let extra = blob(FETCHES_PER_PEER_MAX);
         assert!((0..FETCHES_PER_PEER_MAX).all(|number| table.announce(blob(number), LIAR)));
         assert!(!table.announce(extra, LIAR));
         assert!(!table.announce(blob(0), LIAR), "the blob is being fetched already");

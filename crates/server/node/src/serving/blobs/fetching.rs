@@ -67,8 +67,10 @@ impl BlobService {
         part: Part,
         announcer: Option<PublicKey>,
     ) -> Result<(), BlobRefusal> {
-        let (mut untried, mut lacking) = (self.ranked_sources(blob.id, announcer), Vec::new());
-        let (mut requests, started) = (FuturesUnordered::new(), Instant::now());
+        let mut untried = self.ranked_sources(blob.id, announcer);
+        let mut lacking = Vec::new();
+        let mut requests = FuturesUnordered::new();
+        let started = Instant::now();
         while started.elapsed() < 2 * REQUEST_TIMEOUT {
             requests.extend(untried.pop_front().map(|peer: Arc<Peer>| async move {
                 let stopwatch = Stopwatch(&peer, Instant::now());

@@ -144,7 +144,8 @@ impl Behaviour {
 
     /// Answers a client's request for the status, or a member's announcement.
     async fn status(&self, service: &Arc<BlobService>, caller: Caller, request: BlobRequest) -> Outcome {
-        let (id, identity) = (request.id, self.state.identity());
+        let id = request.id;
+        let identity = self.state.identity();
         let mut response = if self.tells(Lie::FakeProgress) || self.tells(Lie::ApproveUnstored) {
             let complete = BlobStatus { has_manifest: true, ..BlobStatus::default() };
             if caller == Caller::Announcer {

@@ -81,7 +81,8 @@ impl Schedule {
         if allowed == 0 {
             return;
         }
-        let (burst, debt_max) = (self.bytes_in(BURST), self.bytes_in(WAIT_MAX));
+        let burst = self.bytes_in(BURST);
+        let debt_max = self.bytes_in(WAIT_MAX);
         for account in &mut self.accounts {
             let paid = account.paid.saturating_add(allowed);
             account.paid = paid.clamp(account.charged.saturating_sub(debt_max), account.charged + burst);
@@ -105,7 +106,8 @@ enum Direction {
 
 impl Default for Pacer {
     fn default() -> Self {
-        let (now, controller) = (Instant::now(), RateController::default());
+        let now = Instant::now();
+        let controller = RateController::default();
         let accounts = [Account::default(); 2];
         let schedule = Schedule { controller, accounts, paid_at: now, was_reached: false, used_at: now };
         Self { started: now, schedule: Mutex::new(schedule), is_used: Notify::new() }
@@ -143,7 +145,8 @@ impl Pacer {
             let account = &mut schedule.accounts[direction as usize];
             let turn = account.charged;
             // Credit from before a restart must not outlast it.
-            (account.paid, account.awaited) = (account.paid.min(turn + burst), turn);
+            account.paid = account.paid.min(turn + burst);
+            account.awaited = turn;
             account.charged += bytes as u64;
             turn
         };
@@ -155,7 +158,8 @@ impl Pacer {
                 if wait.is_zero() {
                     return;
                 }
-                (schedule.was_reached, schedule.used_at) = (true, Instant::now());
+                schedule.was_reached = true;
+                schedule.used_at = Instant::now();
                 wait
             };
             sleep(wait.min(RECHECK_INTERVAL)).await;
@@ -204,7 +208,8 @@ impl Pacer {
     fn adjust(&self) -> bool {
         let mut schedule = locked(&self.schedule);
         schedule.pay(Instant::now());
-        let (mut was_reached, mut transferred) = (std::mem::take(&mut schedule.was_reached), 0);
+        let mut was_reached = std::mem::take(&mut schedule.was_reached);
+        let mut transferred = 0;
         // At a low limit, one chunk takes seconds. It uses the limit for all of that time.
         for account in &mut schedule.accounts {
             let done = account.paid.min(account.charged);
@@ -218,7 +223,8 @@ impl Pacer {
 
     async fn ping(&self, peer: &Peer) {
         let number = peer.member.consensus_key.0.first_chunk().map_or(0, |first| u64::from_le_bytes(*first));
-        let (mut connection, mut is_connected) = (PeerConnection::default(), false);
+        let mut connection = PeerConnection::default();
+        let mut is_connected = false;
         loop {
             let sent_at = Instant::now();
             // The first ping is not recorded, because its time includes the handshake.

@@ -69,7 +69,8 @@ impl Peers {
 
     /// Returns the other members of the current committee.
     pub(super) fn members(&self) -> Vec<Arc<Peer>> {
-        let (mut peers, identity) = (self.sources(), self.state.identity());
+        let mut peers = self.sources();
+        let identity = self.state.identity();
         peers.retain(|peer| identity.place_of(&peer.member.consensus_key).is_some());
         peers
     }

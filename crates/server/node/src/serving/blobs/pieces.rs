@@ -50,7 +50,8 @@ impl ChunkAssembler {
         size: u64,
         piece: Piece<'_>,
     ) -> Result<Option<Vec<u8>>, PieceError> {
-        let (chunk, offset) = (piece.chunk, piece.offset as usize);
+        let chunk = piece.chunk;
+        let offset = piece.offset as usize;
         let start = u64::from(chunk) * BLOB_CHUNK_BYTES as u64;
         let length = size.saturating_sub(start).min(BLOB_CHUNK_BYTES as u64) as usize;
         if piece.bytes.is_empty() || piece.bytes.len() > length.saturating_sub(offset) {
@@ -123,8 +124,8 @@ mod tests {
         let of_one_blob: Vec<_> = (0..).take(CHUNKS_PER_BLOB_MAX + 1).map(|chunk| (0, chunk)).collect();
         let of_many_blobs: Vec<_> = (0..=CHUNKS_MAX).map(|blob| (blob, 0)).collect();
         for chunks in [of_one_blob, of_many_blobs] {
-            let (assembler, (extra, admitted)) =
-                (&mut ChunkAssembler::default(), chunks.split_last().unwrap());
+            let assembler = &mut ChunkAssembler::default();
+            let (extra, admitted) = chunks.split_last().unwrap();
             assert!(admitted.iter().all(|chunk| add(assembler, *chunk, 0, b"a") == Ok(None)));
             assert_eq!(add(assembler, chunks[0], 1, b"b"), Ok(None));
             assert_eq!(add(assembler, *extra, 0, b"a"), Ok(None));

@@ -114,15 +114,18 @@ impl RateController {
 
     /// Records one round trip to `peer`.
     pub(crate) fn record(&mut self, now: Duration, peer: u64, round_trip: Duration) {
-        let (recent, lowest) = ([round_trip; SAMPLES], [round_trip; 2]);
+        let recent = [round_trip; SAMPLES];
+        let lowest = [round_trip; 2];
         let new = RoundTrips { recent, sampled_at: now, lowest, period_began_at: now };
         let trips = self.peers.entry(peer).or_insert(new);
         if now.saturating_sub(trips.period_began_at) >= BASELINE_PERIOD {
-            (trips.lowest, trips.period_began_at) = ([round_trip, trips.lowest[0]], now);
+            trips.lowest = [round_trip, trips.lowest[0]];
+            trips.period_began_at = now;
         }
         trips.lowest[0] = trips.lowest[0].min(round_trip);
         trips.recent.rotate_right(1);
-        (trips.recent[0], trips.sampled_at) = (round_trip, now);
+        trips.recent[0] = round_trip;
+        trips.sampled_at = now;
     }
 
     /// Returns true if a ping to `peer` that is unanswered after `waited` already shows congestion.
@@ -148,7 +151,8 @@ impl RateController {
         self.transferred.rotate_right(1);
         self.transferred[0] = transferred;
         let since_halving = self.halved_at.map_or(Duration::MAX, |at| now.saturating_sub(at));
-        let (rate, used) = (self.bytes_per_second, 2 * self.transferred.iter().sum::<u64>());
+        let rate = self.bytes_per_second;
+        let used = 2 * self.transferred.iter().sum::<u64>();
         // Without transfers, any congestion has another cause.
         if since_halving < DRAIN_TIME || used == 0 {
             return;
@@ -164,7 +168,9 @@ impl RateController {
         if congestion(Duration::min) >= 100 {
             // Halving a limit that is far above the actual rate would have no effect.
             let halved = (rate.min(used.max(Self::INITIAL_RATE)) / 2).max(Self::MIN_RATE);
-            (self.bytes_per_second, self.clear_steps, self.halved_at) = (halved, 0, Some(now));
+            self.bytes_per_second = halved;
+            self.clear_steps = 0;
+            self.halved_at = Some(now);
         } else if congestion(Duration::max) < CLEAR_PERCENT && was_reached {
             self.grow(now, since_halving);
         }
@@ -180,7 +186,8 @@ impl RateController {
 
     fn grow(&mut self, now: Duration, since_halving: Duration) {
         self.clear_steps += 1;
-        let (rate, is_recovering) = (self.bytes_per_second, since_halving < BASELINE_PERIOD);
+        let rate = self.bytes_per_second;
+        let is_recovering = since_halving < BASELINE_PERIOD;
         // The effect of a large step shows only after a round trip.
         let may_leap = now.saturating_sub(self.grown_at) >= self.median(now, RoundTrips::baseline);
         let divisor = match (may_leap, is_recovering) {
@@ -288,12 +295,16 @@ mod tests {
     fn a_simulated_10_mbit_uplink_is_used_well_and_its_queue_stays_short() {
         const CAPACITY: u64 = 1_250_000;
         let mut run = Run::default();
-        let (mut rate, mut queued, mut sent, mut longest_ms) = (run.with(1, &[30; 3], false), 0, 0, 0);
+        let mut rate = run.with(1, &[30; 3], false);
+        let mut queued = 0;
+        let mut sent = 0;
+        let mut longest_ms = 0;
         for step in 0..60 * SECOND {
             // Each sample shows the queue as it was one interval earlier.
             let delay_ms = queued * 1000 / CAPACITY;
             let leaving = (queued + rate / SECOND).min(CAPACITY / SECOND);
-            (queued, sent) = (queued + rate / SECOND - leaving, sent + leaving);
+            queued = queued + rate / SECOND - leaving;
+            sent = sent + leaving;
             rate = run.with(1, &[30 + delay_ms; 3], true);
             // The first overshoot is larger, because the limit grows fast until then.
             longest_ms = if step < 3 * SECOND { 0 } else { longest_ms.max(delay_ms) };

@@ -81,7 +81,8 @@ impl BlobService {
             return Some((None, bytes));
         }
         let signed = CallerQuery::parse(&bytes).filter(|signed| signed.purpose == Purpose::Blob)?;
-        let (delegation, query) = (signed.delegation?, signed.query.strip_prefix(&id.to_bytes())?);
+        let delegation = signed.delegation?;
+        let query = signed.query.strip_prefix(&id.to_bytes())?;
         let clients = Domain::clients(&self.state.identity().committee.committee.cluster_id());
         let is_valid = delegation.presenter == self.link_key
             && (delegation.expires.0 == u64::MAX || delegation.is_current(Clock::wall()))

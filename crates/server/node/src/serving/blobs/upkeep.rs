@@ -49,11 +49,14 @@ impl BlobService {
         let pause_max = Duration::from_millis(self.config.repair_interval_ms).min(sweep_interval);
         let pause_min = PAUSE_MIN.min(pause_max);
         let mut sweep_at = Instant::now() + sweep_interval.min(FIRST_SWEEP_DELAY);
-        let (mut pause, mut verified_ms, mut failures) = (pause_min, wall_ms(), Failures::new());
+        let mut pause = pause_min;
+        let mut verified_ms = wall_ms();
+        let mut failures = Failures::new();
         let mut sweep_from = BlobId::MIN;
         let mut membership = self.state.changes.versions();
         loop {
-            let (was_caught_up, now_ms) = (self.is_caught_up(), wall_ms());
+            let was_caught_up = self.is_caught_up();
+            let now_ms = wall_ms();
             let should_sweep = was_caught_up && sweep_at <= Instant::now();
             if let Some(scan) = self.scan(should_sweep.then_some(sweep_from), (verified_ms, now_ms)).await {
                 verified_ms = now_ms;
@@ -107,7 +110,8 @@ impl BlobService {
         let mut next = Some(BlobId::MIN);
         while let Some(from) = next {
             let page = self.catalog.page(from).await?;
-            (next, scan.executed) = (page.next, scan.executed.min(page.executed));
+            next = page.next;
+            scan.executed = scan.executed.min(page.executed);
             for blob in page.blobs {
                 scan.unlisted.remove(&blob.id);
                 if blob.expires.is_some() {
@@ -174,14 +178,17 @@ impl BlobService {
         // An outdated state does not show which blobs are missing, and operators rely on this count
         // when they switch off an old replica.
         let publish = |counts| self.state.blob_counts.send_replace(was_caught_up.then_some(counts));
-        let (mut counts, mut missing, started) = (scan.counts, Vec::from(scan.missing), Instant::now());
+        let mut counts = scan.counts;
+        let mut missing = Vec::from(scan.missing);
+        let started = Instant::now();
         publish(counts);
         *failures = missing.iter().filter_map(|blob| Some((blob.id, *failures.get(&blob.id)?))).collect();
         // A blob that nobody has must not keep the older ones waiting in every round.
         missing.sort_by_key(|blob| failures.get(&blob.id).copied());
         for blob in missing.into_iter().take_while(|_| started.elapsed() < REPAIR_TIME) {
             if self.fetch(blob, None).await.is_ok() {
-                (counts.stored, counts.missing) = (counts.stored + 1, counts.missing - 1);
+                counts.stored = counts.stored + 1;
+                counts.missing = counts.missing - 1;
                 publish(counts);
             } else {
                 *failures.entry(blob.id).or_default() += 1;

@@ -73,7 +73,8 @@ impl BlobService {
     /// Returns the upload of `id` under the committee of `identity`, and starts to announce it if
     /// it is new.
     pub(super) fn track_upload(self: &Arc<Self>, identity: &Arc<Identity>, id: BlobId) -> Arc<Upload> {
-        let (mut uploads, epoch) = (locked(&self.uploads.0), identity.committee.committee.epoch());
+        let mut uploads = locked(&self.uploads.0);
+        let epoch = identity.committee.committee.epoch();
         let is_current = |upload: &Upload| upload.epoch == epoch && upload.idle_at() > Instant::now();
         if let Some((upload, _)) = uploads.get(&id).filter(|(upload, _)| is_current(upload)) {
             *locked(&upload.used_at) = Instant::now();
@@ -116,8 +117,10 @@ impl BlobService {
 }
 
 async fn announce_to(peer: &Peer, identity: &Identity, id: BlobId, upload: &Upload) {
-    let (replica, committee) = (identity.place_of(&peer.member.consensus_key), &identity.committee.committee);
-    let (mut progress, mut pause) = (upload.progress.subscribe(), PAUSE_MIN);
+    let replica = identity.place_of(&peer.member.consensus_key);
+    let committee = &identity.committee.committee;
+    let mut progress = upload.progress.subscribe();
+    let mut pause = PAUSE_MIN;
     loop {
         progress.mark_unchanged();
         let response = peer.ask(id, BlobAction::Announce).await;

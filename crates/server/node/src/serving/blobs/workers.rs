@@ -103,7 +103,8 @@ impl BlobWorkers {
         let running = running.as_mut()?;
         if running.disk.is_none() {
             let (queue, jobs) = channel::<DiskJob>();
-            let (directory, min_free_bytes) = (self.directory.clone(), self.min_free_bytes);
+            let directory = self.directory.clone();
+            let min_free_bytes = self.min_free_bytes;
             // The thread owns a share of the lock, so a stopping node waits for its last write.
             let thread = running.supervisor.thread_of("blobs", Arc::clone(&running.data_lock), move |_| {
                 lower_priority();

@@ -116,7 +116,8 @@ impl SharedAdmission {
     /// Passes the notices and then `input` to the state machine, and hands out the turns.
     pub(crate) fn step<T>(&self, input: impl FnOnce(&mut Admission, Instant) -> T) -> T {
         let Driver { admission, connections, wake_at } = &mut *locked(&self.driver);
-        let (now, mut notices) = (self.now(), locked(&self.mailbox.notices));
+        let now = self.now();
+        let mut notices = locked(&self.mailbox.notices);
         let emptied = Notices { load: notices.load, ..Notices::default() };
         let Notices { load, committed, ended, .. } = std::mem::replace(&mut *notices, emptied);
         drop(notices);
@@ -174,7 +175,8 @@ impl SharedAdmission {
     }
 
     pub(super) fn open(&self, id: ConnectionId) -> UnboundedReceiver<Admitted> {
-        let ((sender, receiver), mut driver) = (unbounded_channel(), locked(&self.driver));
+        let (sender, receiver) = unbounded_channel();
+        let mut driver = locked(&self.driver);
         driver.admission.on_open(id);
         driver.connections.insert(id, sender);
         receiver

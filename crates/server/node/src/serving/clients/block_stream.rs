@@ -46,7 +46,8 @@ impl Followers {
     }
 
     pub(super) fn start(&mut self, id: ConnectionId, from: Sequence) {
-        let (next, before) = (from.max(Sequence(1)), self.by_connection.get(&id));
+        let next = from.max(Sequence(1));
+        let before = self.by_connection.get(&id);
         let is_in_line = before.is_some_and(|before| before.is_in_line);
         let acknowledged = Sequence(next.0 - 1);
         self.by_connection.insert(id, Follower { next, sent: 0, acknowledged, is_in_line });

@@ -51,7 +51,8 @@ impl<'a> Callers<'a> {
 
     /// Returns the message's cost against the rate limit, or `None` if its signature is invalid.
     pub(super) fn handle(&self, message: ToReplica) -> Option<usize> {
-        let (connection, context) = (self.id, self.context);
+        let connection = self.id;
+        let context = self.context;
         match message {
             ToReplica::Introduce { key, signature } => self.introduce(key, signature).then_some(LOOKUP_COST),
             ToReplica::WatchQuery { id, min_sequence, known, query } => {
@@ -112,7 +113,8 @@ impl<'a> Callers<'a> {
     fn send_features(&self) {
         let state = &self.context.state;
         // R17: a client moves its watches away from a replica that falls behind.
-        let (private, executed) = (state.proven_keys.is_private, state.status.executed().borrow().0);
+        let private = state.proven_keys.is_private;
+        let executed = state.status.executed().borrow().0;
         let features = serde_json::json!({"private": private, "executed": executed});
         let json = Blob::new(features.to_string().into_bytes()).unwrap_or_default();
         self.send(ToClient::Report { id: FEATURES_ID, json });

@@ -74,7 +74,8 @@ pub(crate) type QueueDropped = oneshot::Receiver<Infallible>;
 pub(crate) fn queue() -> (ClientQueue, QueueReceiver, QueueDropped) {
     let (sender, frames) = mpsc::unbounded_channel();
     let (alive, given_up) = oneshot::channel();
-    let (own, is_paused) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
+    let own = Arc::new(AtomicUsize::new(0));
+    let is_paused = Arc::new(AtomicBool::new(false));
     let outgoing = ClientQueue {
         frames: sender,
         own: Arc::clone(&own),
@@ -88,7 +89,8 @@ impl ClientQueue {
     /// Returns another handle to the same queue, for a second thread. Only dropping the first
     /// handle disconnects the client.
     pub(crate) fn second_handle(&self) -> Self {
-        let (own, is_paused) = (Arc::clone(&self.own), Arc::clone(&self.is_paused));
+        let own = Arc::clone(&self.own);
+        let is_paused = Arc::clone(&self.is_paused);
         Self { frames: self.frames.clone(), own, is_paused, _alive: None }
     }
 

@@ -177,8 +177,11 @@ async fn read(
 ) {
     let turns = Arc::new(Semaphore::new(QUERIES_PER_CONNECTION_MAX));
     let mut pace = TokenBucket::new(context.signatures_per_second, BURST, Instant::now());
-    let (mut callers, mut has_just_submitted) = (Callers::of(id, context), false);
-    let (mut wait, mut listening, mut asking) = (None, None, QueryCollector::new(id, context));
+    let mut callers = Callers::of(id, context);
+    let mut has_just_submitted = false;
+    let mut wait = None;
+    let mut listening = None;
+    let mut asking = QueryCollector::new(id, context);
     loop {
         if wait.is_some() || !reader.has_next() {
             asking.hand_over();
@@ -191,7 +194,8 @@ async fn read(
         if ToReplica::is_submit(&frame) {
             asking.hand_over();
             let Some(cost) = submitter.offer(frame).await else { return };
-            (wait, has_just_submitted) = (pace.charge(Instant::now(), cost), true);
+            wait = pace.charge(Instant::now(), cost);
+            has_just_submitted = true;
             continue;
         }
         // R14, R16: a request may entitle its sender to what the next message asks for.
@@ -350,8 +354,10 @@ fn send_attestation(
     turn: OwnedSemaphorePermit,
     context: &ConnectionContext,
 ) {
-    let (state, ports) = (Arc::clone(&context.state), &context.ports);
-    let (execution, dispatcher) = (ports.execution.clone(), ports.dispatcher.clone());
+    let state = Arc::clone(&context.state);
+    let ports = &context.ports;
+    let execution = ports.execution.clone();
+    let dispatcher = ports.dispatcher.clone();
     // R16: a nonce shows when its session sends requests.
     let is_withheld = matches!(subject, Subject::NextNonce(_))
         && state.proven_keys.is_private

@@ -43,7 +43,9 @@ mod tests {
     // Faults: F-K04, F-K07
     #[test]
     fn a_new_request_does_not_make_an_earlier_one_look_new() {
-        let (mut fresh, session, other) = (FreshNonces::default(), PublicKey([1; 32]), PublicKey([2; 32]));
+        let mut fresh = FreshNonces::default();
+        let session = PublicKey([1; 32]);
+        let other = PublicKey([2; 32]);
         fresh.add(session, Nonce(65));
         let known = |fresh: &FreshNonces| [64, 65, 66].map(|nonce| fresh.has(&session, Nonce(nonce)));
         assert_eq!(known(&fresh), [false, true, true]);

@@ -41,7 +41,8 @@ mod tests {
     // Signatures that arrive more often go to the workers, which verify them in batches.
     #[test]
     fn a_single_signature_per_millisecond_is_verified_inline() {
-        let (inline, now) = (InlineVerify::default(), Instant::now());
+        let inline = InlineVerify::default();
+        let now = Instant::now();
         let at = |us| now + Duration::from_micros(us);
         let may = [0, 999, 1_000, 1_500, 2_000].map(|us| inline.needs_no_worker(at(us), 1, 1));
         assert_eq!(may, [true, false, true, false, true]);
@@ -57,7 +58,8 @@ mod tests {
     // Faults: F-K04, F-K11
     #[test]
     fn repeated_requests_bypass_the_signature_queue() {
-        let (inline, now) = (InlineVerify::default(), Instant::now());
+        let inline = InlineVerify::default();
+        let now = Instant::now();
         assert!((1..=256).all(|requests| inline.needs_no_worker(now, requests, 0)));
         assert!(inline.needs_no_worker(now, 1, 1), "and take no lone one's place");
     }

@@ -134,7 +134,8 @@ impl Lookups {
                 self.throttle.begin();
                 first = Some(job);
             }
-            let (mut outcomes, mut turns) = (Vec::new(), Vec::new());
+            let mut outcomes = Vec::new();
+            let mut turns = Vec::new();
             for job in first.into_iter().chain(jobs.try_iter()) {
                 match job {
                     LookupJob::Outcomes { id, names, turn } => {
@@ -286,7 +287,8 @@ impl Lookups {
 
     fn send_outcomes_in(&mut self, block: &ArchivedBlock, requesters: &Requesters) -> Result<(), NodeError> {
         let queries = block.query_positions(|sequence| self.archive.block(sequence))?;
-        let (private, reply) = (requests_at(block, &queries), reply_on(block, &self.reply_signer));
+        let private = requests_at(block, &queries);
+        let reply = reply_on(block, &self.reply_signer);
         let mut public = None;
         for (id, positions) in wanted(block, requesters) {
             let (shown, withheld) = split_private(block, &private, positions);

@@ -149,7 +149,8 @@ impl Dispatcher {
                 self.connections.open(id, frames);
                 let committee = &self.state.identity().committee.committee;
                 let executed = Sequence(self.state.status.own_executed());
-                let (cluster, hint) = (committee.cluster_id(), self.state.hint_for(id));
+                let cluster = committee.cluster_id();
+                let hint = self.state.hint_for(id);
                 self.send(id, ToClient::Welcome { cluster, hint, executed });
             }
             DispatcherJob::Close(id) => self.close(id),

@@ -110,7 +110,8 @@ mod tests {
     // still be queued.
     #[test]
     fn a_reply_from_before_a_repair_is_not_paired_with_later_results() {
-        let (replies, [wrong, right]) = (PendingReplies::default(), [1, 2].map(|byte| Digest::of(&[byte])));
+        let replies = PendingReplies::default();
+        let [wrong, right] = [1, 2].map(|byte| Digest::of(&[byte]));
         for result in [wrong, right] {
             replies.put(word(7, result), 100, result);
         }

@@ -82,14 +82,17 @@ impl<'a> QueryCollector<'a> {
         query_bytes: Vec<u8>,
         turn: OwnedSemaphorePermit,
     ) -> usize {
-        let (id, context) = (self.connection, self.context);
+        let id = self.connection;
+        let context = self.context;
         // B1: drop the query if the shared budget is exhausted.
         let Some(room) = context.state.query_budget.take(query_bytes.len()) else { return SIGNING_COST };
-        let (digest, lead) = (Digest::of(&query_bytes), id_and_lead(query).1.min(MAX_LEAD));
+        let digest = Digest::of(&query_bytes);
+        let lead = id_and_lead(query).1.min(MAX_LEAD);
         // R15: the signed digest covers the caller, whom the application gets separately.
         let (reading, query_bytes, proof_cost) = reading_of(id, context, query_bytes);
         let (job, cost) = if query & SHARES_SIGNATURE == 0 {
-            let (dispatcher, reply_signer) = (context.ports.dispatcher.clone(), context.reply_signer.clone());
+            let dispatcher = context.ports.dispatcher.clone();
+            let reply_signer = context.reply_signer.clone();
             let job = ExecutionJob::query(Some(id), query_bytes, min_sequence, move |sequence, answer| {
                 let _held = (turn, room);
                 let outcome = reply_signer.sign_query_response(digest, sequence, &answer);
@@ -113,8 +116,8 @@ impl<'a> QueryCollector<'a> {
         if let Some((_, group)) = self.open.as_ref().filter(|(open, _)| *open == block) {
             return (Arc::clone(group), JOINING_COST);
         }
-        let (dispatcher, reply_signer) =
-            (self.context.ports.dispatcher.clone(), self.context.reply_signer.clone());
+        let dispatcher = self.context.ports.dispatcher.clone();
+        let reply_signer = self.context.reply_signer.clone();
         let group = Arc::new(Group {
             connection: self.connection,
             dispatcher,

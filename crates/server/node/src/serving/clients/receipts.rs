@@ -108,7 +108,8 @@ impl Lookups {
     /// Returns the headers from `sequence` up to the nearest block that has its own COMMIT
     /// certificate, and that certificate.
     fn proof(&self, sequence: Sequence) -> Result<Option<Proof>, NodeError> {
-        let (mut headers, mut at) = (Vec::new(), sequence);
+        let mut headers = Vec::new();
+        let mut at = sequence;
         while headers.len() < MAX_PROOF_HEADERS {
             let Some(block) = self.archive.block(at)? else { return Ok(None) };
             headers.push(block.block().header.clone());

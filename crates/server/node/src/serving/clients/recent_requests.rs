@@ -43,7 +43,8 @@ impl RecentRequests {
 
     /// Records the requests of an executed block that have a final result.
     pub(crate) fn note<'a>(&self, results: impl Iterator<Item = (&'a ResultLeaf, &'a Answer)>) {
-        let (mut names, mut last) = (self.names(), None);
+        let mut names = self.names();
+        let mut last = None;
         for (leaf, _) in results.filter(|(leaf, answer)| is_done(leaf, answer)) {
             let name = name(&leaf.request);
             // The operations of one request are adjacent.
@@ -86,7 +87,8 @@ mod tests {
     // Faults: F-K04
     #[test]
     fn executed_requests_are_remembered_for_a_generation_and_deferred_ones_are_not() {
-        let (done, no) = (RecentRequests::default(), Answer::refused("no", "the application says so"));
+        let done = RecentRequests::default();
+        let no = Answer::refused("no", "the application says so");
         let kinds = [ResultKind::Applied, ResultKind::Held, ResultKind::TooFar, ResultKind::Duplicate];
         kinds.into_iter().zip(0..).for_each(|(kind, number)| note(&done, kind, &no, [number]));
         // A client that repeats what the application refused has missed the answer, and gets it.
@@ -106,7 +108,8 @@ mod tests {
     // Faults: F-K11
     #[test]
     fn a_constantly_repeated_request_stays_known_as_executed() {
-        let (done, no) = (RecentRequests::default(), Answer::refused("no", "the application says so"));
+        let done = RecentRequests::default();
+        let no = Answer::refused("no", "the application says so");
         note(&done, ResultKind::Applied, &no, [0]);
         for generation in 1..=3 {
             let first = generation * REMEMBERED;

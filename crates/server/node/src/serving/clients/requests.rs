@@ -72,7 +72,8 @@ impl Submitter {
     /// Queues the requests of a `Submit` message. Returns the cost against the connection's rate
     /// limit, or `None` if the message is malformed.
     pub(super) async fn offer(&self, message: Vec<u8>) -> Option<usize> {
-        let (state, requests) = (&self.context.state, RawRequest::split(&message)?);
+        let state = &self.context.state;
+        let requests = RawRequest::split(&message)?;
         drop(message);
         let is_old = |raw: &&RawRequest| !self.context.restart_duplicates.is_new(&raw.session, raw.nonce);
         let mut lookups: Vec<PublicKey> = requests.iter().filter(is_old).map(|raw| raw.session).collect();
@@ -102,7 +103,8 @@ impl Submitter {
 
     /// Waits until the connection may be read again.
     async fn pause(&self, mut pause_us: u64) {
-        let (state, mut unnotified) = (&self.context.state, Duration::ZERO);
+        let state = &self.context.state;
+        let mut unnotified = Duration::ZERO;
         while pause_us > 0 {
             let pause = Duration::from_micros(pause_us).min(NOTIFY_INTERVAL);
             tokio::time::sleep(pause).await;
@@ -148,7 +150,8 @@ impl Submitter {
         held_since: Option<Instant>,
         turns: Vec<TurnGuard>,
     ) {
-        let (context, state) = (&self.context, &self.context.state);
+        let context = &self.context;
+        let state = &self.context.state;
         // E4, P8: requests that were already executed are answered without verifying them again.
         // R16: in a private application they are verified, or a guessed request would be answered.
         if !state.proven_keys.is_private {
@@ -177,7 +180,8 @@ impl Submitter {
                 (pending, found, None)
             }
         };
-        let (rest, has_forged) = (pending.checks[known.len()..].to_vec(), judged.is_none());
+        let rest = pending.checks[known.len()..].to_vec();
+        let has_forged = judged.is_none();
         // An archive lookup goes to a worker, so that it does not block the connection's thread.
         let is_inline =
             are_new && context.inline_verify.needs_no_worker(Instant::now(), facts.len(), rest.len());
@@ -225,8 +229,10 @@ impl Submitter {
         verdicts: &[bool],
         facts: Vec<Facts>,
     ) -> Vec<(Verified<Request>, Facts)> {
-        let (context, state) = (&self.context, &self.context.state);
-        let (mut new, mut done) = (Vec::with_capacity(facts.len()), Vec::new());
+        let context = &self.context;
+        let state = &self.context.state;
+        let mut new = Vec::with_capacity(facts.len());
+        let mut done = Vec::new();
         let mut found_in_archive = 0;
         for (verdict, facts) in context.checker.finish(pending, verdicts).into_iter().zip(facts) {
             let Candidate { session, nonce, .. } = facts.0;

@@ -34,7 +34,8 @@ impl RestartDuplicates {
 
     /// Returns true if the archive shows that exactly this request has already been executed.
     pub(super) fn was_executed(&self, request: &Request) -> bool {
-        let (session, nonce) = (request.body.session, request.body.nonce);
+        let session = request.body.session;
+        let nonce = request.body.nonce;
         let Some(at) = self.archive.executed_at(&session, nonce).ok().flatten() else {
             self.fresh().add(session, nonce);
             return false;

@@ -90,7 +90,8 @@ mod tests {
     // Faults: F-K12
     #[test]
     fn only_a_few_watchers_of_another_clients_session_are_notified() {
-        let (mut subscriptions, owner) = (Subscriptions::default(), Cell::new(None));
+        let mut subscriptions = Subscriptions::default();
+        let owner = Cell::new(None);
         let [session, other] = [1, 2].map(|byte| PublicKey([byte; 32]));
         let told = |subscriptions: &Subscriptions| -> Vec<ConnectionId> {
             subscriptions.of(&session, || owner.get()).collect()

@@ -13,7 +13,9 @@ use std::sync::atomic::AtomicUsize;
 // Faults: F-K12
 #[test]
 fn the_client_with_most_unread_data_is_evicted_instead_of_the_latest_recipient() {
-    let (all, mut clients, mut ends) = (Arc::new(AtomicUsize::new(0)), BTreeMap::new(), Vec::new());
+    let all = Arc::new(AtomicUsize::new(0));
+    let mut clients = BTreeMap::new();
+    let mut ends = Vec::new();
     for id in 0..100 {
         let (outgoing, drain, given_up) = queue();
         clients.insert(id, outgoing);

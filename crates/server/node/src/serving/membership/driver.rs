@@ -16,10 +16,12 @@ use tokio::task::{AbortHandle, JoinSet};
 
 /// Drives the state machine until the node stops.
 pub(crate) async fn drive_membership(state: Arc<ServingState>, execution: Sender<ExecutionJob>) {
-    let (membership, (results, mut inputs)) = (&state.changes, mpsc::unbounded_channel());
+    let membership = &state.changes;
+    let (results, mut inputs) = mpsc::unbounded_channel();
     let mut driver =
         Driver { state: &state, execution, results, tasks: JoinSet::new(), channels: BTreeMap::new() };
-    let (mut versions, mut input) = (membership.versions(), None);
+    let mut versions = membership.versions();
+    let mut input = None;
     loop {
         let wake_at = driver.step(input.take());
         let wait = wake_at.map(|at| membership.until(at));

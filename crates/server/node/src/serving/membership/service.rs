@@ -57,7 +57,8 @@ impl MembershipService {
         link_key: PublicKey,
         consensus_key: Arc<dyn Scheme>,
     ) -> Self {
-        let (state, checking) = (Arc::clone(state), Arc::new(Semaphore::new(1)));
+        let state = Arc::clone(state);
+        let checking = Arc::new(Semaphore::new(1));
         let waiting_room = Arc::new(WaitingRoom::new(state.identity().home.clone(), link_key).into());
         Self {
             waiting_room,
@@ -73,7 +74,8 @@ impl MembershipService {
     }
 
     pub(crate) fn ledger_status(&self) -> LedgerStatus {
-        let (status, oldest_block) = (&self.state.status, self.archive.oldest());
+        let status = &self.state.status;
+        let oldest_block = self.archive.oldest();
         let executed = *status.executed().borrow();
         LedgerStatus { executed, oldest_block, is_repairing: status.is_repairing() }
     }
@@ -105,8 +107,8 @@ impl MembershipService {
             }
             ToReplica::Copy(query) => Ok(Some(ToClient::Copied(Box::new(self.copy(*query).await?)))),
             ToReplica::Apply(request) => {
-                let (mut room, state) =
-                    (Arc::clone(&self.waiting_room).lock_owned().await, Arc::clone(&self.state));
+                let mut room = Arc::clone(&self.waiting_room).lock_owned().await;
+                let state = Arc::clone(&self.state);
                 let response = spawn_blocking(move || room.answer(&state.changes, *request)).await;
                 Ok(Some(ToClient::Applied(Box::new(response.unwrap_or(Err(Forged))?))))
             }
@@ -118,7 +120,8 @@ impl MembershipService {
         &self,
         work: impl FnOnce(&ServingState) -> Result<(), Forged> + Send + 'static,
     ) -> Result<(), Forged> {
-        let (turn, state) = (Arc::clone(&self.checking).acquire_owned().await, Arc::clone(&self.state));
+        let turn = Arc::clone(&self.checking).acquire_owned().await;
+        let state = Arc::clone(&self.state);
         let checked = spawn_blocking(move || (work(&state), drop(turn)).0).await;
         // The task fails if the runtime is shutting down, which also closes the connection.
         checked.unwrap_or(Err(Forged))
@@ -147,7 +150,8 @@ impl MembershipService {
     fn turn_of(&self, requester: PublicKey) -> RequesterLock {
         // Entries are added and removed in single steps, so the map is valid even if the mutex is
         // poisoned.
-        let (mut turns, now) = (self.turns.lock().unwrap_or_else(PoisonError::into_inner), Instant::now());
+        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = Instant::now();
         turns.retain(|_, turn| Arc::strong_count(turn) > 1 || turn.try_lock().is_ok_and(|due| *due > now));
         Arc::clone(turns.entry(requester).or_insert_with(|| Arc::new(now.into())))
     }
@@ -155,7 +159,8 @@ impl MembershipService {
     /// Reads the requested data. Returns `None` if the database fails, because the node's own
     /// threads will detect that and stop the node.
     async fn find(&self, fetch: Option<Fetch>) -> Option<CopyResponse> {
-        let (archive, oldest) = (self.archive.clone(), self.archive.oldest());
+        let archive = self.archive.clone();
+        let oldest = self.archive.oldest();
         let found = match fetch {
             None => {
                 let (sequence, digest) =
@@ -180,7 +185,8 @@ impl MembershipService {
                         .find(|state| state.sequence() == checkpoint)
                         .cloned())
                 });
-                let (state, bucket) = (state.await?, u8::try_from(bucket).ok()?);
+                let state = state.await?;
+                let bucket = u8::try_from(bucket).ok()?;
                 // The closure owns `archive`, which keeps the data directory locked during the
                 // read.
                 let read = move || (state.map(|state| state.chunk(bucket, &after)).transpose(), archive).0;

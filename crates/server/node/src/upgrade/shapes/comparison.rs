@@ -22,7 +22,8 @@ impl<'a> Comparison<'a> {
 
     /// Compares two shapes. `path` leads to them, as in `value.author`.
     pub(super) fn compare(&mut self, path: &str, old: &'a Shape, new: &'a Shape) {
-        let (old, new) = (resolved(old, self.old_types), resolved(new, self.new_types));
+        let old = resolved(old, self.old_types);
+        let new = resolved(new, self.new_types);
         if !self.visited.insert((std::ptr::from_ref(old), std::ptr::from_ref(new))) {
             return;
         }
@@ -43,7 +44,8 @@ impl<'a> Comparison<'a> {
     }
 
     fn others(&mut self, path: &str, old: &'a Shape, new: &'a Shape) {
-        let (old_fields, new_fields) = (fields(old), fields(new));
+        let old_fields = fields(old);
+        let new_fields = fields(new);
         // A struct with one field is encoded like that field, so either side may be a wrapper.
         if let Some(inner) = wrapped(new_fields.as_ref(), old_fields.as_ref(), self.new_types) {
             self.compare(path, old, inner);

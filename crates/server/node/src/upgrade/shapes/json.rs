@@ -26,7 +26,8 @@ pub type RawEntry = (Vec<u8>, Vec<u8>, u16);
 
 /// Like [`read_rows`], but does not decode the entries.
 pub(crate) fn read_entries(state: &StateReader<'_>, name: &str, position: &mut Vec<u8>) -> Vec<RawEntry> {
-    let (start, end) = ([name.as_bytes(), &[0]].concat(), [name.as_bytes(), &[1]].concat());
+    let start = [name.as_bytes(), &[0]].concat();
+    let end = [name.as_bytes(), &[1]].concat();
     let mut entries = Vec::new();
     for (key, value) in state.range(&[start.as_slice(), position.as_slice()].concat(), &end, ROWS_PER_READ) {
         let format = version_at(state, &format_key(name, &key)).unwrap_or(1);
@@ -44,7 +45,8 @@ pub(crate) fn read_entries(state: &StateReader<'_>, name: &str, position: &mut V
 pub fn decode_entry(table: &TableShape, (key, value, format): &RawEntry) -> Result<Value, Value> {
     // A newer program's format counts as `()`, so that the value is shown as unreadable.
     let value_shape = table.formats().remove(format).unwrap_or(&Shape::Unit);
-    let (mut row, mut is_readable) = (json!({}), true);
+    let mut row = json!({});
+    let mut is_readable = true;
     for (part, shape, input) in [("key", &table.key, key), ("value", value_shape, value)] {
         let mut reader = Reader { input, types: &table.types, is_key: part == "key" };
         if let Some(decoded) = reader.read(shape, 0).filter(|_| reader.input.is_empty()) {

@@ -54,7 +54,8 @@ impl Folded {
     /// that two disks have in common would be a chance to look alike.
     fn fold(&mut self, block: [u8; 16]) {
         let block = u128::from_le_bytes(block);
-        let (low, high) = (block as u64 ^ OTHER_SALT, (block >> 64) as u64 ^ SALT);
+        let low = block as u64 ^ OTHER_SALT;
+        let high = (block >> 64) as u64 ^ SALT;
         let product = u128::from(low).wrapping_mul(u128::from(high));
         let folded = product as u64 ^ (product >> 64) as u64;
         self.0 = (self.0 ^ folded).wrapping_mul(SALT).rotate_left(32);

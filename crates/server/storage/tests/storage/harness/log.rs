@@ -74,7 +74,9 @@ impl LogSubject {
     /// appended, in order. Every acknowledged record that is missing is reported, and the last
     /// voting state is kept.
     pub fn check_on_a_lying_disk(&self, model: &Model) -> Result<(), String> {
-        let (mut wanted, mut found, mut named) = (model.appended.iter(), 0, 0);
+        let mut wanted = model.appended.iter();
+        let mut found = 0;
+        let mut named = 0;
         for entry in self.log.records() {
             match entry.map_err(|error| error.to_string())? {
                 LogEntry::Record(record) if wanted.any(|other| *other == record.payload) => found += 1,
@@ -219,7 +221,9 @@ impl Subject for LogSubject {
             }
         }
         model.appended.truncate(end);
-        (model.truncated, model.truncating, model.acknowledged) = (start, start, end);
+        model.truncated = start;
+        model.truncating = start;
+        model.acknowledged = end;
         model.next_index = self.log.next_index();
         Ok(())
     }

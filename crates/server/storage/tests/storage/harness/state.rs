@@ -151,7 +151,8 @@ impl<const WHOLE: bool> Subject for StateSubject<WHOLE> {
             }
         }
         model.history.push(after.0.clone());
-        (model.now, model.after) = (after, None);
+        model.now = after;
+        model.after = None;
         Ok(())
     }
 

@@ -55,7 +55,8 @@ pub fn crash_all<S: Subject<Step: Sync>>(
     judged: &Judged,
     say: impl FnMut(usize, &Count) + Send,
 ) -> Result<Count, Failure> {
-    let (running, count) = (BTreeSet::new(), Count::default());
+    let running = BTreeSet::new();
+    let count = Count::default();
     let tour = Mutex::new(Tour { next: first, running, count, failure: None, say });
     let work = || {
         loop {

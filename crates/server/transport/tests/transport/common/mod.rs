@@ -127,7 +127,8 @@ pub fn alone(limits: Limits) -> (Member, String) {
 
 /// Two members that are joined.
 pub async fn pair(limits: Limits) -> (Member, Member, Vec<(u8, String)>) {
-    let ((one, at_one), (two, at_two)) = (loopback(), loopback());
+    let (one, at_one) = loopback();
+    let (two, at_two) = loopback();
     let members = vec![(1, at_one), (2, at_two)];
     let mut a = Member::start(config(0, &members, limits.clone()), &key(1), one);
     let mut b = Member::start(config(1, &members, limits), &key(2), two);

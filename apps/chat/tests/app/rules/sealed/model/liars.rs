@@ -27,13 +27,16 @@ struct Truth {
 pub(super) fn lie(world: &mut World) -> Result<(), Finding> {
     let at = world.member();
     let people: Vec<_> = world.devices[..6].iter().map(|device| device.person).collect();
-    let (town, device) = (&world.town, &mut world.devices[at]);
+    let town = &world.town;
+    let device = &mut world.devices[at];
     ordinary(device.plan(town))?;
     let mut victim = device.clone();
     ordinary(victim.fetch(town, &people))?;
-    let (next, seal) = (victim.next_roster(town).unwrap(), victim.seal(town).unwrap());
+    let next = victim.next_roster(town).unwrap();
+    let seal = victim.seal(town).unwrap();
     let is_outsider = |device: &&Device| {
-        let (chain, entry) = (&victim.chains[&device.person], victim.checked.roster().seat(&device.person));
+        let chain = &victim.chains[&device.person];
+        let entry = victim.checked.roster().seat(&device.person);
         let oldest = entry.map_or(0, |entry| entry.list);
         let is_listed =
             (oldest..=chain.number()).any(|list| chain.keys_at(list).unwrap().contains(&device.key));
@@ -89,7 +92,8 @@ fn forge_admission(world: &mut World, forgery: &mut Forgery, thief: &Device) {
         }
         3 => forgery.admissions.iter_mut().for_each(|admission| {
             if admission.signed.author != admission.signed.session {
-                (admission.person, admission.list) = (guest, 0);
+                admission.person = guest;
+                admission.list = 0;
             }
         }),
         4 => {
@@ -115,7 +119,8 @@ fn is_over(forgery: &Forgery, link: &PublicKey, uses: u16) -> bool {
 }
 
 fn forge_entry(world: &mut World, forgery: &mut Forgery, thief: &Device) {
-    let (next, at) = (forgery.victim.checked.number() + 1, world.dice.below(forgery.roster.seats.len()));
+    let next = forgery.victim.checked.number() + 1;
+    let at = world.dice.below(forgery.roster.seats.len());
     let own = forgery.roster.seat(&thief.person).map(|entry| entry.first_key);
     match world.dice.below(10) {
         0 => {

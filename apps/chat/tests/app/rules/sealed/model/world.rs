@@ -144,14 +144,17 @@ impl World {
     }
 
     fn coming(&mut self, at: usize) -> Done<Sent> {
-        let (guest, room) = (self.dice.below(self.devices.len()), self.devices[at].room.clone());
+        let guest = self.dice.below(self.devices.len());
+        let room = self.devices[at].room.clone();
         let own = self.members.get(&self.devices[at].person).copied().unwrap_or(1);
         let first_key = [FROM_NOW_ON, FROM_NOW_ON, own, 1][self.dice.below(4)];
-        let (member, choice) = (self.devices[guest].person, self.dice.below(9));
+        let member = self.devices[guest].person;
+        let choice = self.dice.below(9);
         let signed = match (choice, self.links.len().checked_sub(1 + self.dice.below(2))) {
             (0, _) => self.devices[at].sign(&ChatOperation::Invite { room, member }),
             (1..=3, Some(link)) => {
-                let (link, device) = (&self.links[link].0, &mut self.devices[guest]);
+                let link = &self.links[link].0;
+                let device = &mut self.devices[guest];
                 device.fetch(&self.town, &[member])?;
                 let seal = seals(&self.town, link, &[&room])
                     .unwrap_or_default()
@@ -176,8 +179,10 @@ impl World {
 
     /// Ada stays the one owner, and makes moderators of most.
     fn going(&mut self, at: usize) -> Sent {
-        let (other, room) = (self.member(), self.devices[at].room.clone());
-        let (person, ada) = (self.devices[other].person, self.devices[0].person);
+        let other = self.member();
+        let room = self.devices[at].room.clone();
+        let person = self.devices[other].person;
+        let ada = self.devices[0].person;
         let is_adas = |at: &usize| self.devices[*at].person == ada && self.is_in(&self.devices[*at]);
         let owner = (0..self.devices.len()).find(is_adas).unwrap();
         let until = WallTime(self.town.sandbox.context.time.0 + 5);
@@ -192,7 +197,8 @@ impl World {
     }
 
     fn change_devices(&mut self, at: usize) -> Done {
-        let (key, person) = (self.devices[at].key, self.devices[at].person);
+        let key = self.devices[at].key;
+        let person = self.devices[at].person;
         let others = self.devices.iter().filter(|other| other.person == person && other.key != key);
         let other = self.dice.pick(others.map(|other| other.key).filter(|key| !self.struck.contains(key)));
         match (self.dice.below(5), other) {
@@ -228,7 +234,8 @@ impl World {
 
     fn share_and_read(&mut self, at: usize) -> Result<(), Finding> {
         let to = self.dice.below(self.devices.len());
-        let (key, person) = (self.devices[to].key, self.devices[to].person);
+        let key = self.devices[to].key;
+        let person = self.devices[to].person;
         for number in ordinary(self.devices[at].share_with(&mut self.town, key))?.unwrap_or_default() {
             let may = self.is_in(&self.devices[to]) && self.members[&person] <= number;
             ensure(may, "a key was shared with somebody who may not have it")?;
@@ -236,7 +243,8 @@ impl World {
             self.count("shared");
         }
         let at = self.member();
-        let (town, reader) = (&self.town, &mut self.devices[at]);
+        let town = &self.town;
+        let reader = &mut self.devices[at];
         ordinary(reader.catch_up(town))?;
         ordinary(reader.take_shares(town, &reader.clone()))?;
         for entry in town.entries(&reader.keys(), &reader.room).unwrap() {
@@ -307,7 +315,8 @@ impl World {
 
     /// A line stands in the log, where replicas hand it to whom they like.
     fn check_line(&mut self, content: &[u8]) -> Result<(), Finding> {
-        let (id, at) = (EncryptedMessage::read(content).unwrap().rotation, self.member());
+        let id = EncryptedMessage::read(content).unwrap().rotation;
+        let at = self.member();
         ordinary(self.devices[at].catch_up(&self.town))?;
         let number = self.devices[at].checked.number_of(&id).ok_or("a line has no rotation")?;
         let holders = &self.keys[usize::try_from(number).unwrap() - 1];

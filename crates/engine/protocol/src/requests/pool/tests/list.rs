@@ -109,7 +109,8 @@ impl List {
     }
 
     pub(crate) fn offer(&mut self, request: &Request, source: Source, now: Instant) -> Admission {
-        let (name, digest) = ((request.body.session, request.body.nonce), request.digest());
+        let name = (request.body.session, request.body.nonce);
+        let digest = request.digest();
         if self.knows(request) {
             return Admission::Known;
         }
@@ -161,7 +162,8 @@ impl List {
     /// P3, P6, P7: what was returned first; else sources in turn, and of each its sessions in
     /// rounds.
     pub(crate) fn take(&mut self, count_max: usize, bytes_max: usize) -> Vec<RequestKey> {
-        let (mut taken, mut bytes) = (Vec::new(), 0);
+        let mut taken = Vec::new();
+        let mut bytes = 0;
         while taken.len() < count_max {
             let sources: BTreeSet<Source> = self.lines.values().map(|(source, _)| *source).collect();
             let is_next = |source: &&Source| self.last_source.is_none_or(|last| **source > last);

@@ -56,7 +56,8 @@ impl InviterConnection {
 #[must_use]
 pub fn applicant_of(newcomer: &Learner) -> Option<Applicant> {
     let Learner { member, address, http, name } = newcomer.clone();
-    let (address, http) = (Blob::new(address.into())?, Blob::new(http.into())?);
+    let address = Blob::new(address.into())?;
+    let http = Blob::new(http.into())?;
     Some(Applicant { member, address, http, name: Blob::new(name.into())? })
 }
 

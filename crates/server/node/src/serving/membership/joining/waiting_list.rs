@@ -130,8 +130,8 @@ impl WaitingRoom {
         if self.updates.charge_shared(now, 1, Duration::from_millis(1)).is_some() {
             return Ok(Some(JoinResponse::Busy));
         }
-        let (cluster, key) =
-            (membership.known().lineage.present().cluster_id(), signed.applicant.member.consensus_key);
+        let cluster = membership.known().lineage.present().cluster_id();
+        let key = signed.applicant.member.consensus_key;
         let bytes = application_bytes(&cluster, self.link_key, &signed.applicant);
         if !membership.verifier.verify_one(&Check { key, bytes, signature: signed.signature }) {
             return Err(Forged);
@@ -157,8 +157,10 @@ impl WaitingRoom {
         replaces: Option<ReplicaId>,
         applicant: &Applicant,
     ) -> Option<JoinRefusal> {
-        let (member, known) = (applicant.member, membership.known());
-        let (present, former_keys) = (known.lineage.present(), known.lineage.base().former_keys);
+        let member = applicant.member;
+        let known = membership.known();
+        let present = known.lineage.present();
+        let former_keys = known.lineage.base().former_keys;
         let others = self.entries.iter().map(|entry| &entry.signed.applicant);
         let others = others.filter(|other| other.member.consensus_key != member.consensus_key);
         let is_usable = |key: PublicKey| {
