@@ -66,6 +66,8 @@ mod directory;
 mod embedding;
 mod logging;
 mod program_commands;
+#[cfg(feature = "unstable")]
+pub mod unstable;
 
 use command_line::{command, https, parameters};
 use diagnosis::{advice, blob_status, disk_status, fork, membership, rejoining, stuck_commands};

@@ -127,6 +127,8 @@ pub mod replica;
 pub mod setup;
 pub mod snapshot;
 pub mod testing;
+#[cfg(feature = "unstable")]
+pub mod unstable;
 
 mod cluster;
 mod feed;

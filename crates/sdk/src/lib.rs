@@ -65,6 +65,8 @@ pub mod proofs;
 pub mod protocol;
 pub mod table;
 pub mod transport;
+#[cfg(feature = "unstable")]
+pub mod unstable;
 
 mod adapter;
 mod committee_loading;

@@ -1,0 +1,3 @@
+//! Extension points for an application that adds commands of its own.
+//!
+//! This module needs the Cargo feature `unstable`. Any release may change or remove its items.
