@@ -1,33 +1,30 @@
-//! Serves clients and the program that embeds the node. This module handles client connections,
-//! delivers results, and polls the other members' status.
+//! Serves clients, the other members and the program that embeds the node. It passes requests to an
+//! [`Orderer`], and queries to the execution thread.
 //!
-//! It passes requests to an [`Orderer`], and queries to the execution thread.
+//! | Module | Job |
+//! | --- | --- |
+//! | `clients` | Accepts requests and queries on the client port, and sends the signed replies |
+//! | `embedding` | Gives the embedding program a handle of the running node |
+//! | `feed` | Gives that program the blocks that the other members have confirmed |
+//! | `blobs` | Stores and copies large values outside the log |
+//! | `membership` | Coordinates membership changes, and lets new replicas join |
+//! | `monitoring` | Polls the other members' status |
+//! | `rules_approvals` | Collects the approvals of a newer rules version |
+//!
+//! All of them share one [`ServingState`].
 
 mod attestation;
 mod blobs;
 mod clients;
-pub mod clocks;
-mod confirmation_report;
-mod demo_handle;
-mod directory;
-mod evidence_exchange;
-mod executed_blocks;
+mod embedding;
 mod feed;
 mod forwarding;
-mod handle;
-mod members;
 mod membership;
-mod orderer;
+mod monitoring;
 mod push;
 mod push_config;
-mod reaching;
-mod recorder;
-mod replies;
 mod rules_approvals;
-mod services;
 mod state;
-mod statement;
-mod without_consensus;
 
 pub(crate) use attestation::Attester;
 pub use attestation::{Attestation, Subject};
@@ -35,28 +32,21 @@ pub(crate) use blobs::BLOB_KEYS;
 pub use blobs::BlobConfig;
 pub(crate) use blobs::byte_size;
 pub(crate) use blobs::{BlobService, BlobWorkers, PIECE_BYTES, Pacer, Piece, PieceError};
+use clients::status_statement;
 pub(crate) use clients::{
-    ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob, SharedAdmission, accept,
-    answerers,
+    ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob, Orderer, Replies, Services,
+    SharedAdmission, accept, answerers, reply_on, serve_outside,
 };
-pub use demo_handle::DemoHandle;
-use directory::directory_report;
-pub(crate) use executed_blocks::ExecutedSender;
-pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};
+pub use embedding::{DemoHandle, ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle};
+pub(crate) use embedding::{ExecutedSender, Recorder};
 pub use feed::{BlockFeed, FeedBlock, FeedFailure};
-pub use handle::NodeHandle;
-pub(crate) use members::poll_members;
 pub use membership::joining;
 pub(crate) use membership::{MembershipService, PeerConnection, SharedMembership, Target, drive_membership};
-pub(crate) use orderer::Orderer;
+pub use monitoring::clocks;
+pub(crate) use monitoring::poll_members;
 pub(crate) use push::forward_seen;
 pub(crate) use push_config::PUSH_KEYS;
 pub use push_config::PushConfig;
-pub(crate) use recorder::Recorder;
-pub(crate) use replies::{Replies, reply_on};
 pub(crate) use rules_approvals::RulesTask;
 pub use rules_approvals::approve_rules;
-pub(crate) use services::Services;
 pub(crate) use state::ServingState;
-use statement::status_statement;
-pub(crate) use without_consensus::serve_outside;

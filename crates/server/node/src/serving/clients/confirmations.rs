@@ -3,7 +3,7 @@
 use super::ConnectionId;
 use super::lookups::Lookups;
 use crate::process::NodeError;
-use crate::serving::confirmation_report::{ConfirmationReport, Topic};
+use crate::serving::feed::{ConfirmationReport, Topic};
 use outvote_ledger::Archive;
 use outvote_types::{Blob, Sequence, ToClient};
 use std::collections::BTreeMap;

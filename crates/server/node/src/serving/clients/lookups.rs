@@ -13,7 +13,7 @@ use super::results::{requests_at, send_results, split_private};
 use super::throttle::Throttle;
 use super::{Common, ConnectionId, DispatcherJob, DispatcherSender};
 use crate::process::{DemoBehaviour, NodeError, lower_priority};
-use crate::serving::confirmation_report::Topic;
+use crate::serving::feed::Topic;
 use crate::serving::{ServingState, reply_on};
 use outvote_crypto::Scheme;
 use outvote_ledger::{Archive, ArchivedBlock};
@@ -348,7 +348,7 @@ impl Lookups {
         let mut full = self.state.full_status();
         full.oldest_block = Some(self.archive.oldest().0);
         let json = match what {
-            b"directory" => crate::serving::directory_report(&self.state),
+            b"directory" => super::directory_report(&self.state),
             b"status" => serde_json::to_vec(&full),
             b"digests" => serde_json::to_vec(
                 &serde_json::json!({ "digests": self.state.status.comparison().request_digests() }),

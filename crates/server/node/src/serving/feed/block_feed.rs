@@ -1,11 +1,11 @@
 //! Waits for this replica's blocks and state, and then for their confirmation.
 
 use super::blocks::{FeedBlock, LocalBlock};
+use super::confirmation_report::Topic;
 use super::peers::Peers;
 use super::verdict::Verdict;
 use crate::execution::{ExecutionJob, LendAt, with_ledger};
 use crate::serving::NodeHandle;
-use crate::serving::confirmation_report::Topic;
 use outvote_ledger::{ReadView, StateReader};
 use outvote_types::{Digest, Sequence};
 use std::collections::VecDeque;

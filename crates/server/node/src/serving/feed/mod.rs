@@ -3,8 +3,10 @@
 
 mod block_feed;
 mod blocks;
+mod confirmation_report;
 mod peers;
 mod verdict;
 
 pub use block_feed::{BlockFeed, FeedFailure};
 pub use blocks::FeedBlock;
+pub(crate) use confirmation_report::{ConfirmationReport, Topic};

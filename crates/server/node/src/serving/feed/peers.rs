@@ -1,8 +1,8 @@
 //! Asks the other members for their digests while a feed waits for a confirmation. Each member has
 //! its own task, so that a slow one delays nobody and keeps its connection.
 
+use super::confirmation_report::{ConfirmationReport, Opinion, Topic};
 use super::verdict::Verdict;
-use crate::serving::confirmation_report::{ConfirmationReport, Opinion, Topic};
 use crate::serving::{NodeHandle, PeerConnection};
 use outvote_types::caller::introduction_bytes;
 use outvote_types::{Digest, Domain, Epoch, PublicKey, Quorum, Sequence, ToClient, ToReplica};

@@ -1,6 +1,6 @@
 //! R18: decides from the members' opinions whether a digest of this replica is confirmed.
 
-use crate::serving::confirmation_report::Opinion;
+use super::confirmation_report::Opinion;
 use outvote_types::Quorum;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! Serves the client port of a node whose consensus core is not running: a new machine, a member
 //! that is behind, or a former member.
 
-use super::clients::BAD_SIGNATURE_PAUSE;
-use super::{BlobService, Services, ServingState};
+use super::BAD_SIGNATURE_PAUSE;
+use crate::serving::{BlobService, Services, ServingState};
 use outvote_transport::{ClientConnection, FrameReader, FrameWriter};
 use outvote_types::{Blob, ToClient, ToReplica, decode, encode};
 use std::sync::Arc;

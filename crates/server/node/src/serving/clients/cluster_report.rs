@@ -4,7 +4,7 @@
 //! addresses. The client fetches the proofs of membership changes separately, page by page (H22),
 //! so the size of this report does not grow with the cluster's history.
 
-use super::ServingState;
+use crate::serving::ServingState;
 use outvote_session::handovers::with_handovers;
 use serde_json::json;
 

@@ -1,6 +1,6 @@
 //! Dispatches messages to the membership service and the blob service.
 
-use super::{BlobService, MembershipService};
+use crate::serving::{BlobService, MembershipService};
 use outvote_membership::Forged;
 use outvote_types::{ToClient, ToReplica};
 use std::sync::Arc;

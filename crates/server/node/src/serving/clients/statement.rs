@@ -1,12 +1,12 @@
 //! Builds this replica's status statement (R9).
 
-use super::ServingState;
 use crate::process::{Clock, ReplicaStatus};
+use crate::serving::ServingState;
 use outvote_types::{Blob, BoundedVec, Challenge, ReplicaId, Sequence, StatusStatement, View, WallTime};
 use std::collections::BTreeSet;
 
 /// Returns a statement of this replica's current status.
-pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> StatusStatement {
+pub(crate) fn status_statement(state: &ServingState, challenge: Challenge) -> StatusStatement {
     // Read the clock first, so that at the stated time the replica had executed no more than the
     // value read next.
     let replica = state.identity().me;

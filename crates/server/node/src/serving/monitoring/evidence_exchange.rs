@@ -1,8 +1,8 @@
 //! Collects evidence of earlier epochs from the other members' status reports (X4). Without this,
 //! the evidence would disappear as the replicas that hold it are replaced.
 
-use super::ServingState;
 use crate::process::PastProof;
+use crate::serving::ServingState;
 use outvote_crypto::Scheme;
 use outvote_session::evidence_file::read_evidence;
 use outvote_types::Digest;

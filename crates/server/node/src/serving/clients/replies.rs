@@ -1,7 +1,7 @@
 //! Signs replies for executed blocks and passes them to the dispatcher.
 
-use super::ServingState;
-use super::clients::{DispatcherJob, DispatcherSender};
+use super::{DispatcherJob, DispatcherSender};
+use crate::serving::ServingState;
 use outvote_admission::Executed;
 use outvote_crypto::Scheme;
 use outvote_ledger::ArchivedBlock;

@@ -3,10 +3,10 @@
 //! Peer connections carry only consensus messages. The members are therefore polled through the
 //! client protocol instead.
 
-use super::ServingState;
 use super::clocks::{ClockComparison, ClockReading, compare};
 use super::evidence_exchange::{Examined, OfferedProof};
 use crate::process::{Clock, DiskStatus, Identity, PeerDisks, SharedStatus, Status};
+use crate::serving::ServingState;
 use outvote_crypto::Scheme;
 use outvote_transport::{FrameReader, FrameWriter, Limits};
 use outvote_types::{Blob, Digest, ReplicaId, Sequence, ToClient, ToReplica, decode, encode};

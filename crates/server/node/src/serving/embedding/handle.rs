@@ -2,9 +2,11 @@
 //! node.
 
 use super::executed_blocks::ExecutedSource;
-use super::{BlobConfig, BlobService, ExecutedBlocks, ExecutedSender, ServingState, status_statement};
 use crate::execution::ExecutionJob;
 use crate::process::{ChangeStatus, Clock, Identity, NOT_A_MEMBER, Status};
+use crate::serving::{
+    BlobConfig, BlobService, ExecutedBlocks, ExecutedSender, ServingState, status_statement,
+};
 use outvote_crypto::{CommitteeChain, Scheme, sign_body};
 use outvote_membership::{ChangeRejection, MembershipChangeRequest};
 use outvote_session::{CommitteeFile, SignedStatement};
@@ -30,7 +32,7 @@ pub struct NodeHandle {
     query_slots: Arc<Semaphore>,
     /// Signs [`Approval`]s, status statements and a demo replica's lies. `None` in tests that run
     /// only the HTTP server.
-    pub(super) scheme: Option<Arc<dyn Scheme>>,
+    pub(in crate::serving) scheme: Option<Arc<dyn Scheme>>,
     /// `None` in tests that run only the HTTP server.
     blobs: Option<Arc<BlobService>>,
 }
