@@ -306,8 +306,8 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
             Directory { name: "http", allowed_internal: &["process", "serving"] },
             Directory { name: "demo", allowed_internal: &["process"] },
             Directory { name: "config", allowed_internal: &["process", "serving"] },
-            Directory { name: "directory", allowed_internal: &["process", "serving", "config"] },
-            Directory { name: "upgrade", allowed_internal: &["process", "directory"] },
+            Directory { name: "replica_dir", allowed_internal: &["process", "serving", "config"] },
+            Directory { name: "upgrade", allowed_internal: &["process", "replica_dir"] },
             Directory {
                 name: "recovery",
                 allowed_internal: &[
@@ -317,7 +317,7 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
                     "ordering",
                     "http",
                     "config",
-                    "directory",
+                    "replica_dir",
                     "upgrade",
                 ],
             },
@@ -330,7 +330,7 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
                     "ordering",
                     "http",
                     "config",
-                    "directory",
+                    "replica_dir",
                     "recovery",
                 ],
             },

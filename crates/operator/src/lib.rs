@@ -60,18 +60,18 @@
 //!
 //! The exit code is 0 on success, 1 if the command failed, and 2 for wrong arguments or settings.
 
+mod cluster_files;
 mod command_line;
 mod diagnosis;
-mod directory;
 mod embedding;
 mod logging;
 mod program_commands;
 #[cfg(feature = "unstable")]
 pub mod unstable;
 
+use cluster_files::snapshot_marker;
 use command_line::{command, https, parameters};
 use diagnosis::{advice, blob_status, disk_status, fork, membership, rejoining, stuck_commands};
-use directory::snapshot_marker;
 use embedding::{nat_traversal, program, web};
 use logging::{log_filter, log_writer};
 
@@ -88,11 +88,11 @@ pub mod process;
 pub mod service;
 
 #[doc(hidden)]
+pub use cluster_files::{cluster_dir, file_system, snapshot_source};
+#[doc(hidden)]
 pub use command_line::{arguments, help, mode_option};
 #[doc(hidden)]
 pub use diagnosis::proof_file;
-#[doc(hidden)]
-pub use directory::{cluster_dir, file_system, snapshot_source};
 #[doc(hidden)]
 pub use embedding::hooks;
 

@@ -4,7 +4,7 @@
 //! changes and the handovers (H30, H31). A member's address comes from the member itself, or from
 //! the majority of the other members if it is offline.
 
-mod directory;
+mod cluster_report;
 mod search;
 mod successor;
 

@@ -11,7 +11,7 @@ mod discovery;
 mod error;
 
 mod command;
-mod directory;
+mod first_contact;
 mod latest_committee;
 mod link;
 mod route_messages;
@@ -46,9 +46,9 @@ pub use block_stream::BlockStream;
 pub use builder::ClientBuilder;
 pub use busy_warning::BUSY_REASON;
 pub use client::{Client, ConnectionState};
-#[doc(hidden)]
-pub use directory::{request_directory, request_epoch_proofs};
 pub use error::ClientError;
+#[doc(hidden)]
+pub use first_contact::{request_directory, request_epoch_proofs};
 pub use latest_committee::LatestCommittee;
 pub use outbox::{Outbox, OutboxError, OutboxEvent, StoredRequest};
 pub use outvote_blobs::{Manifest, ManifestBuilder, ManifestError};

@@ -1,9 +1,9 @@
 //! Founding and joining a group, and changing its voters.
 
-use super::directory::{blocking, has_joined};
 use super::handle::Inner;
 use super::invitation::repeated;
 use super::people::{People, signer};
+use super::preparation::{blocking, has_joined};
 use super::supervisor::{Phase, Running, until_running};
 use super::{Card, GroupKind, Invitation, Peer, PeerError};
 use crate::setup::{self, NewCluster};

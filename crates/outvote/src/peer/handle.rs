@@ -1,7 +1,7 @@
 //! The handle: opening a peer, sending commands, and stopping.
 
-use super::directory::{blocking, has_joined, prepare};
 use super::people::People;
+use super::preparation::{blocking, has_joined, prepare};
 use super::sending::{Job, answer_of, outbox};
 use super::supervisor::{Phase, Running, State, Supervisor, until_running};
 use super::transports::{ByPerson, NoNetwork};

@@ -33,7 +33,6 @@
 //! `docs/reference/peer.md` covers changes of the voters, lost disks and updates.
 
 mod card;
-mod directory;
 mod error;
 mod events;
 mod group;
@@ -41,6 +40,7 @@ mod handle;
 mod invitation;
 mod liars;
 mod people;
+mod preparation;
 mod reading;
 mod recovery;
 mod sending;

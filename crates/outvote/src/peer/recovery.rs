@@ -1,6 +1,6 @@
 //! The calls for a bad day: backing up, restoring and rebuilding.
 
-use super::directory::{blocking, has_joined};
+use super::preparation::{blocking, has_joined};
 use super::{Peer, PeerError};
 use crate::setup::steps::back_up_with;
 use crate::setup::{Refusal, Restore, SetupError};

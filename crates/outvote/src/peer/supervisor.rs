@@ -1,8 +1,8 @@
 //! The task that owns a peer's replica, and publishes everything that its handles and events need.
 
-use super::directory::blocking;
 use super::group::proposals;
 use super::people::People;
+use super::preparation::blocking;
 use super::sending::{Job, Sender};
 use super::{PeerError, Proposal, liars};
 use crate::Health;

@@ -10,7 +10,7 @@
 //! | `start` | Starts and stops the other parts, and moves them from one epoch to the next |
 //! | `recovery` | Opens a replica's data, and makes and restores backups and successors |
 //! | `upgrade` | Checks that a new program can read the stored data |
-//! | `directory` | Creates a replica directory, and reads its keys and committee files |
+//! | `replica_dir` | Creates a replica directory, and reads its keys and committee files |
 //! | `config` | Reads the settings |
 //! | `demo` | Coordinates the liars and the reset of a demo cluster |
 //! | `http` | Serves metrics, health checks and the application's routes (feature `http`) |
@@ -28,7 +28,6 @@
 
 mod config;
 mod demo;
-mod directory;
 mod execution;
 #[cfg(feature = "http")]
 mod http;
@@ -36,6 +35,7 @@ mod operator;
 mod ordering;
 mod process;
 mod recovery;
+mod replica_dir;
 mod serving;
 mod start;
 mod sync;
@@ -48,8 +48,6 @@ pub mod text_file;
 
 #[doc(hidden)]
 pub use config::{OPTIONAL_SECTIONS, config_section, public_url};
-#[doc(hidden)]
-pub use directory::new_directory;
 #[doc(hidden)]
 #[cfg(feature = "http")]
 pub use http::{
@@ -70,6 +68,8 @@ pub use recovery::{
     Diagnosis, RebuildError, backup, check_program, check_start, diagnose, rebuild_state, renewal, succession,
 };
 #[doc(hidden)]
+pub use replica_dir::new_directory;
+#[doc(hidden)]
 pub use serving::{BlockFeed, DemoHandle, FeedBlock, FeedFailure, approve_rules, joining};
 #[doc(hidden)]
 pub use upgrade::shapes;
@@ -79,7 +79,6 @@ pub use config::{
     LogFormat, Network, OverlayConfig, RecoveryConfig, Settings, Timeouts,
 };
 pub use demo::{DEMO_RESET_FILE, DemoReset, LiarRefusal, demo_directory, liar_refusal, lock_liar_changes};
-pub use directory::{NodeDir, NodeKeys, load_committee};
 #[cfg(feature = "http")]
 pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 pub use operator::Operator;
@@ -89,6 +88,7 @@ pub use outvote_membership::{ChangeRejection, Learner, MembershipChangeRequest, 
 pub use process::NodeError;
 pub use process::status::{self, Status};
 pub use recovery::{SeedError, StoppedReplica, before_seeding, seed_directories};
+pub use replica_dir::{NodeDir, NodeKeys, load_committee};
 pub use serving::{Attestation, BlobConfig, PushConfig, Subject};
 pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};
 pub use start::{Listeners, Node, RunningNode};

@@ -1,8 +1,8 @@
 //! Lets a replica's operator manage membership changes, using the keys in the replica directory and
 //! the members' client ports.
 
-use crate::directory::{LoadedMembership, NodeDir};
 use crate::process::NodeError;
+use crate::replica_dir::{LoadedMembership, NodeDir};
 use crate::serving::{PeerConnection, SharedMembership, Target};
 use futures_util::future::join_all;
 use outvote_crypto::{CommitteeChain, Ed25519};

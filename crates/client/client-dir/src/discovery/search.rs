@@ -10,7 +10,7 @@
 //! lists no replicas, it also tries the link's host, at the link's port plus 100 or else at 4100.
 
 use super::Discovered;
-use super::directory::{self, Directory, MemberInfo, Source};
+use super::cluster_report::{self, Directory, MemberInfo, Source};
 use crate::error::Error;
 use crate::following::with_known_names;
 use outvote_client::{ClientError, CommitteeFile, Connector, LatestCommittee};
@@ -184,7 +184,7 @@ impl Search {
 
 /// A link may name only the web app, which usually runs beside a replica.
 fn guess_replica_address(url: &str) -> Option<String> {
-    let (host, port) = directory::split_host_and_port(url)?;
+    let (host, port) = cluster_report::split_host_and_port(url)?;
     let port = port.map_or(Some(USUAL_PORT), |port| port.checked_add(PORT_OFFSET))?;
     Some(format!("{host}:{port}"))
 }

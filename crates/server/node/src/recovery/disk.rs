@@ -3,10 +3,10 @@
 use super::inspection::Inspection;
 use super::single_replica;
 use crate::config::Settings;
-use crate::directory::{LoadedMembership, NodeDir, NodeKeys, new_directory};
 use crate::execution::{LookupCallback, set_state_aside};
 use crate::ordering::{Logs, OpenLog, executed_in};
 use crate::process::{Clock, CommandMonitor, DataLock, DiskWatch, Identity, NodeError, Released};
+use crate::replica_dir::{LoadedMembership, NodeDir, NodeKeys, new_directory};
 use crate::upgrade::{Upgrade, command_variants};
 use outvote_directory::start::{Intent, Owner, Role, Step};
 use outvote_ledger::{Application, Ledger, Monitor as _};

@@ -3,8 +3,8 @@
 //! Such a member could get no state before the first checkpoint, so one more silent replica of four
 //! would stop the cluster.
 
-use crate::directory::NodeDir;
 use crate::process::{Identity, NodeError};
+use crate::replica_dir::NodeDir;
 use outvote_directory::{Remedy, ReplicaFile};
 use outvote_ledger::Executor;
 use outvote_replica::{Record, Recovered};

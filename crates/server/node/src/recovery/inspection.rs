@@ -3,10 +3,10 @@
 //! The log is only read, and the state database is opened so that all changes stay in memory.
 
 use super::{adoption, initial_state, single_replica, succession};
-use crate::directory::{LoadedMembership, NodeDir};
 use crate::execution::LedgerSettings;
 use crate::ordering::executed_in;
 use crate::process::{Clock, CommandMonitor, DiskWatch, Identity, NodeError};
+use crate::replica_dir::{LoadedMembership, NodeDir};
 use crate::upgrade::Upgrade;
 use outvote_directory::start::{
     self, Facts, History, Intent, Owner, Program, Replay, Role, State, Step, Voting,

@@ -6,9 +6,9 @@
 
 use super::disk::Disk;
 use crate::config::Settings;
-use crate::directory::{LoadedMembership, NodeDir};
 use crate::execution::{LedgerSettings, LookupCallback, leftovers};
 use crate::process::{Clock, CommandMonitor, DiskWatch, NodeError, stored_outcomes};
+use crate::replica_dir::{LoadedMembership, NodeDir};
 use outvote_directory::ReplicaFile;
 use outvote_directory::start::Intent;
 use outvote_ledger::{Application, Archive, Input, Ledger};

@@ -4,9 +4,9 @@
 //! The old consensus key is renamed first and the new one is written last. A directory that has
 //! only the old one was therefore interrupted, and all other steps can be repeated.
 
-use crate::directory::{NodeDir, former_key, generate};
 use crate::ordering::{Logs, OpenLog};
 use crate::process::{DataLock, NodeError};
+use crate::replica_dir::{NodeDir, former_key, generate};
 use crate::serving::joining::Confirmation;
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_directory::ReplicaFile;

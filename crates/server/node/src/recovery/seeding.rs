@@ -1,8 +1,8 @@
 //! Initialises new replica directories with the state from an earlier cluster's snapshot.
 
-use crate::directory::NodeDir;
 use crate::execution::RedbBackend;
 use crate::process::{Clock, DataLock, DiskWatch, NodeError};
+use crate::replica_dir::NodeDir;
 use outvote_directory::ReplicaFile;
 use outvote_ledger::snapshot_file::import_for_successor;
 use outvote_ledger::{PendingBlocks, SnapshotError, SnapshotReader, import_state};

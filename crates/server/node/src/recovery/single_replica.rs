@@ -2,8 +2,8 @@
 //! The replica starts only if its state and log together reach the last block that it may have
 //! acknowledged. Otherwise it fails without modifying anything.
 
-use crate::directory::NodeDir;
 use crate::process::NodeError;
+use crate::replica_dir::NodeDir;
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_directory::{Reason, Remedy, ReplicaFile};
 use outvote_ledger::Executor;

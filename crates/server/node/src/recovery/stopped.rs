@@ -5,9 +5,9 @@ mod lock;
 
 use super::disk::Disk;
 use crate::config::Settings;
-use crate::directory::{LoadedMembership, NodeDir, NodeKeys, check_link_key, check_member};
 use crate::execution::LookupCallback;
 use crate::process::{Clock, CommandMonitor, DataLock, DiskWatch, Identity, NodeError};
+use crate::replica_dir::{LoadedMembership, NodeDir, NodeKeys, check_link_key, check_member};
 use outvote_crypto::{Keyring, Verifier, check_certificate, sign_body};
 use outvote_directory::start::Intent;
 use outvote_ledger::{Application, CheckpointState, ExecutionError, Input, KeptBlob, Ledger, StateReader};

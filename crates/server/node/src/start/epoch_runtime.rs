@@ -4,7 +4,6 @@
 
 use super::running::Shutdown;
 use crate::config::Settings;
-use crate::directory::NodeDir;
 use crate::execution::{
     AuditThread, EpochContext, ExecutionJob, ExecutionOutputs, FetchQueues, FetchThread, NoReplica,
 };
@@ -14,6 +13,7 @@ use crate::ordering::{
 };
 use crate::ordering::{Logs, OpenLog, last_replayed};
 use crate::process::{BlockClock, Clock, ClockGuard, DiskWatch, NodeError, Workers};
+use crate::replica_dir::NodeDir;
 use crate::serving::{
     BlobService, ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob,
     MembershipService, Replies, Services, ServingState, accept, answerers, forward_seen, poll_members,

@@ -17,11 +17,11 @@ use super::epoch_runtime::{EpochRuntime, NodeResources};
 use super::evidence_files;
 use super::maintenance::MembershipMaintenance;
 use super::rejoining::Rejoining;
-use crate::directory::{OfflineSince, identity_in, save_current_committee};
 use crate::execution::{ExecutionJob, LookupCallback, with_ledger};
 use crate::ordering::{CoreEvent, EpochEvent};
 use crate::ordering::{NEW_KEYS_REMEDY, OpenLog, executed_in};
 use crate::process::{EvidenceStatus, Identity, NodeError, Standing, Status};
+use crate::replica_dir::{OfflineSince, identity_in, save_current_committee};
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_membership::{
     Input, LocalNode, Membership, Role, Runtime, Transition, durable_state, learner_code,

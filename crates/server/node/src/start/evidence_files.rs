@@ -2,9 +2,9 @@
 //! held it is deleted after a membership change (H17).
 
 use super::epoch_runtime::NodeResources;
-use crate::directory::replace;
 use crate::ordering::OpenLog;
 use crate::process::{NodeError, PastProof};
+use crate::replica_dir::replace;
 use outvote_crypto::CommitteeChain;
 use outvote_directory::ReplicaFile;
 use outvote_replica::Record;

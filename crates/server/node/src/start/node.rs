@@ -10,9 +10,9 @@ use super::sockets::{Listeners, Sockets, own_address};
 use super::start_thread::on_own_thread;
 use super::web::Web;
 use crate::config::Settings;
-use crate::directory::{NodeDir, load_identity};
 use crate::process::{Clock, DiskWatch, NodeError, Released, Workers};
 use crate::recovery::{Disk, record_types_after_switch, record_types_unless_waiting};
+use crate::replica_dir::{NodeDir, load_identity};
 use crate::serving::{
     Attester, BlobService, BlobWorkers, ExecutedSender, MembershipService, NodeHandle, RulesTask,
     ServingState, drive_membership,

@@ -3,9 +3,9 @@
 use super::epoch_runtime::NodeResources;
 use super::epochs::blocking;
 use crate::config::RecoveryConfig;
-use crate::directory::{NodeDir, replace};
 use crate::process::NodeError;
 use crate::recovery::renewal;
+use crate::replica_dir::{NodeDir, replace};
 use crate::text_file;
 use outvote_crypto::Ed25519;
 use outvote_directory::ReplicaFile;

@@ -244,7 +244,7 @@ impl RunningNode {
     /// # Errors
     /// Fails if too few replicas respond.
     pub async fn client(&self) -> io::Result<outvote_client::Client> {
-        let key = crate::directory::generate().map_err(io::Error::other)?;
+        let key = crate::replica_dir::generate().map_err(io::Error::other)?;
         self.handle.client_builder().identity(Arc::new(key)).connect().await.map_err(io::Error::other)
     }
 

@@ -2,8 +2,8 @@
 
 use super::web::Web;
 use crate::config::Settings;
-use crate::directory::NodeDir;
 use crate::process::{Identity, NodeError};
+use crate::replica_dir::NodeDir;
 use outvote_transport::bind;
 use std::net::SocketAddr;
 use tokio::net::TcpListener;

@@ -3,7 +3,7 @@
 use super::error::{BackupError, Cause};
 use super::index::is_backup;
 use super::record::Record;
-use crate::directory::NodeDir;
+use crate::replica_dir::NodeDir;
 use outvote_directory::ReplicaFile;
 use outvote_util::os::volume_id;
 use std::fs;

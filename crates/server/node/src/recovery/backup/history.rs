@@ -3,7 +3,7 @@
 use super::Pace;
 use super::error::{BackupError, cannot};
 use super::files;
-use crate::directory::NodeDir;
+use crate::replica_dir::NodeDir;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::{CommitteeChain, Keyring, Verifier, check_certificate, check_checkpoint};
 use outvote_ledger::{Archive, BackupBase, SnapshotError, SnapshotReader, write_snapshot};

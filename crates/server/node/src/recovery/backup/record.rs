@@ -3,7 +3,7 @@
 use super::error::BackupError;
 use super::index::Summary;
 use super::{disk, files};
-use crate::directory::NodeDir;
+use crate::replica_dir::NodeDir;
 use crate::text_file;
 use outvote_directory::ReplicaFile;
 use serde::{Deserialize, Serialize};

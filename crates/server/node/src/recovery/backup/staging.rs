@@ -3,7 +3,7 @@
 
 use super::error::{BackupError, Cause, cannot};
 use super::{UNPACED, files};
-use crate::directory::NodeDir;
+use crate::replica_dir::NodeDir;
 use outvote_directory::ReplicaFile;
 use outvote_util::os::{self, LOCK_FILE_ENDING, Lock};
 use std::fs::{self, TryLockError};

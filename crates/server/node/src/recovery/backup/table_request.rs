@@ -6,8 +6,8 @@
 use super::error::{BackupError, Cause};
 use super::files;
 use super::request::{POLL_INTERVAL, is_served, post, posted};
-use crate::directory::NodeDir;
 use crate::process::Clock;
+use crate::replica_dir::NodeDir;
 use crate::upgrade::{RawEntry, read_entries};
 use outvote_directory::ReplicaFile;
 use outvote_ledger::{ExecutionError, Executor};

@@ -4,8 +4,8 @@
 //! A successor therefore continues from the latest lock, as a new leader would.
 
 use super::StoppedReplica;
-use crate::directory::NodeDir;
 use crate::recovery::backup::{BackupError, copy_stopped};
+use crate::replica_dir::NodeDir;
 use outvote_crypto::{Keyring, Verifier, check_certificate};
 use outvote_ledger::Application;
 use outvote_types::{Block, Certificate, Rank, Sequence};

@@ -11,10 +11,10 @@ pub use messages::{Offer, PAGE_BLOCKS, Page, Reply};
 
 use super::seeding::{SeedError, seed_founder};
 use super::stopped::StoppedReplica;
-use crate::directory::{NodeDir, committee_text, replace};
 #[cfg(feature = "http")]
 use crate::http::{PublicSite, serve_all};
 use crate::process::NodeError;
+use crate::replica_dir::{NodeDir, committee_text, replace};
 use crate::text_file;
 use outvote_crypto::sign_body;
 use outvote_directory::{ReplicaFile, Successor};
@@ -150,7 +150,7 @@ pub fn finish(home: &NodeDir) -> Result<(), SeedError> {
     let decision = home.root().join(ReplicaFile::SuccessorCommittee);
     let state = home.root().join(ReplicaFile::SuccessorState);
     let text = committee_text(&decision)?;
-    let file = crate::directory::load_committee(&decision)?;
+    let file = crate::replica_dir::load_committee(&decision)?;
     let handovers = handovers_in(&text);
     let continued = handovers.first().map(|latest| latest.record.committee.cluster_id()).unwrap_or_default();
     {

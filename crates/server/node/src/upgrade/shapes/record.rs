@@ -2,8 +2,8 @@
 
 use super::comparison::Comparison;
 use super::{Definitions, Schema, Shape, TableShape, read_rows, undescribed};
-use crate::directory::NodeDir;
 use crate::process::NodeError;
+use crate::replica_dir::NodeDir;
 use crate::text_file::read_of_home;
 use outvote_directory::ReplicaFile;
 use outvote_ledger::Executor;
