@@ -86,7 +86,7 @@ pub(crate) const TABLE: &[Row] = &[
     ]),
     // General-purpose utilities, which know nothing about Outvote. They include file I/O, so the
     // deterministic crates must not use them directly.
-    row(UTIL, &[]).only_external(&["fs4", "libc", "rustix", "thiserror", "winapi-util"]),
+    row(UTIL, &[]).only_external(&["encoding_rs", "fs4", "libc", "rustix", "thiserror", "winapi-util"]),
     row(TEXT, &[]).only_external(&["emojis", "percent-encoding", "unicode-normalization", "zeroize"]),
     row(HTTPS, &[UTIL, NODE, TRANSPORT]),
     row(OVERLAY, &[UTIL, TRANSPORT, CRYPTO, TYPES]),
