@@ -305,7 +305,7 @@ pub struct ReceiptParts {
     /// The operation's leaf in the block's payload Merkle tree.
     pub payload_leaf: PayloadLeaf,
     /// The Merkle path from `payload_leaf` to the header's payload root. For an operation of a
-    /// nested request, see [`crate::nested::prove`].
+    /// nested request, see [`crate::nested::PayloadTree::prove`].
     pub payload_path: Path,
     /// The header of the operation's block, followed by its descendants up to the certified block.
     pub headers: BoundedVec<SignedHeader, MAX_PROOF_HEADERS>,

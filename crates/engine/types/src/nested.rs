@@ -18,6 +18,7 @@ use crate::merkle::{self, Path};
 use crate::reply::PayloadLeaf;
 use crate::request::{Operation, Request, RequestBody};
 use crate::signing::PublicKey;
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use borsh::io::{Error, ErrorKind, Read, Result, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -130,24 +131,33 @@ fn request_leaf(session: &PublicKey, nonce: Nonce, request: &Digest, root: &Dige
 
 /// Returns a nested request's leaf in the payload tree.
 pub(crate) fn leaf(request: &Request) -> Digest {
+    leaf_with(request, |_| ())
+}
+
+/// Like [`leaf`], but shows each level below the root to `visit`, lowest first.
+fn leaf_with(request: &Request, mut visit: impl FnMut(&[Digest])) -> Digest {
     let mut level = operation_leaves(request);
-    (0..LEVELS).for_each(|_| level_up(&mut level));
+    for _ in 0..LEVELS {
+        visit(&level);
+        level_up(&mut level);
+    }
     let root = level.first().unwrap_or(&Digest::ZERO);
     request_leaf(&request.body.session, request.body.nonce, &request.digest(), root)
 }
 
-/// Returns the siblings of operation `index`, lowest level first, and from left to right.
-fn siblings(request: &Request, index: usize) -> Vec<Digest> {
-    let mut level = operation_leaves(request);
+/// Returns the siblings of operation `index`, lowest level first, and from left to right. `nodes`
+/// starts with the levels of a request that has `count` operations.
+fn siblings(mut nodes: &[Digest], count: usize, index: usize) -> Option<Vec<Digest>> {
+    let mut width = count;
     let mut at = index;
     let mut found = Vec::new();
     for _ in 0..LEVELS {
-        let family = children(&level, at / WIDTH).into_iter().enumerate();
+        let family = children(nodes.split_off(..width)?, at / WIDTH).into_iter().enumerate();
         found.extend(family.filter(|(child, _)| *child != at % WIDTH).map(|(_, digest)| digest));
-        level_up(&mut level);
+        width = width.div_ceil(WIDTH);
         at /= WIDTH;
     }
-    found
+    Some(found)
 }
 
 /// Returns whether each sibling of operation `index` is to the left of the path.
@@ -175,22 +185,81 @@ pub fn leaf_from(operation: &PayloadLeaf, payload: &[u8], siblings: &[Digest; SI
     Some(request_leaf(session, *nonce, request, &digest))
 }
 
-/// Finds operation `index` of the request with the ID `id`, and returns it with its path to the
-/// block's payload root. For a nested request, the path's position is that of the request's leaf,
-/// and the operation's own [`SIBLINGS`] siblings precede those of that leaf.
-#[must_use]
-pub fn prove<'a>(block: &'a Block, id: &Digest, index: u32) -> Option<(&'a Operation, PayloadLeaf, Path)> {
-    let requests = || block.batches.iter().flat_map(|batch| batch.requests.iter());
-    let request = requests().find(|request| request.digest() == *id)?;
-    let earlier = requests().take_while(|request| request.digest() != *id).map(leaf_count).sum::<usize>();
-    let index = usize::try_from(index).ok()?;
-    let (operation, leaf) =
-        request.body.operations.iter().zip(PayloadLeaf::of_request(request)).nth(index)?;
-    let (offset, mut all) =
-        if is_nested(request) { (0, siblings(request, index)) } else { (index, Vec::new()) };
-    let path = merkle::Tree::new(block.payload_leaves()).path(earlier + offset)?;
-    all.extend(&path.siblings);
-    Some((operation, leaf, Path { siblings: BoundedVec::new(all)?, ..path }))
+/// The location of a request in its block and in that block's [`PayloadTree`].
+#[derive(Clone, Copy, Debug)]
+struct Location {
+    batch: usize,
+    request: usize,
+    first_leaf: usize,
+    first_node: usize,
+}
+
+/// All hashes below a block's payload root. A proof from this tree hashes only its own payload.
+#[derive(Debug)]
+pub struct PayloadTree {
+    tree: merkle::Tree,
+    /// The levels of each nested request's own tree, one after another.
+    nodes: Vec<Digest>,
+    /// The first occurrence of each request, by its ID.
+    requests: BTreeMap<Digest, Location>,
+}
+
+impl PayloadTree {
+    /// Hashes all operations of `block`.
+    #[must_use]
+    pub fn new(block: &Block) -> Self {
+        let mut leaves = Vec::new();
+        let mut nodes = Vec::new();
+        let mut requests = BTreeMap::new();
+        for (number, batch) in block.batches.iter().enumerate() {
+            for (position, request) in batch.requests.iter().enumerate() {
+                requests.entry(request.digest()).or_insert(Location {
+                    batch: number,
+                    request: position,
+                    first_leaf: leaves.len(),
+                    first_node: nodes.len(),
+                });
+                if is_nested(request) {
+                    leaves.push(leaf_with(request, |level| nodes.extend_from_slice(level)));
+                } else {
+                    leaves.extend(PayloadLeaf::of_request(request).map(|leaf| leaf.digest()));
+                }
+            }
+        }
+        Self { tree: merkle::Tree::new(leaves), nodes, requests }
+    }
+
+    /// Returns the tree's approximate size in memory, in bytes.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        let digests = 2 * self.tree.leaves().len() + self.nodes.capacity();
+        // The nodes of a map may be half empty.
+        digests * size_of::<Digest>() + 2 * self.requests.len() * size_of::<(Digest, Location)>()
+    }
+
+    /// Finds operation `index` of the request with the ID `id` in this tree's `block`, and returns
+    /// it with its path to the payload root. For a nested request, the path's position is that of
+    /// the request's leaf, and the operation's own [`SIBLINGS`] siblings precede those of that leaf.
+    #[must_use]
+    pub fn prove<'a>(
+        &self,
+        block: &'a Block,
+        id: &Digest,
+        index: u32,
+    ) -> Option<(&'a Operation, PayloadLeaf, Path)> {
+        let at = self.requests.get(id)?;
+        let request = block.batches.get(at.batch)?.requests.get(at.request)?;
+        let position = usize::try_from(index).ok()?;
+        let operation = request.body.operations.get(position)?;
+        let leaf = PayloadLeaf::of_operation(request, operation, index);
+        if !is_nested(request) {
+            return Some((operation, leaf, self.tree.path(at.first_leaf + position)?));
+        }
+        let path = self.tree.path(at.first_leaf)?;
+        let mut all = siblings(self.nodes.get(at.first_node..)?, request.body.operations.len(), position)?;
+        all.extend(&path.siblings);
+        Some((operation, leaf, Path { siblings: BoundedVec::new(all)?, ..path }))
+    }
 }
 
 /// Returns the number of leaves that a request of either form has in the payload tree.

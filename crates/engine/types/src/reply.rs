@@ -5,7 +5,7 @@ use crate::digest::Digest;
 use crate::id::{Nonce, ReplicaId, Sequence};
 use crate::limits::MAX_ANSWER_BYTES;
 use crate::merkle;
-use crate::request::Request;
+use crate::request::{Operation, Request};
 use crate::signing::{Kind, PublicKey, Signable};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -144,17 +144,22 @@ pub struct PayloadLeaf {
 impl PayloadLeaf {
     /// Returns the payload leaves of `request`, one per operation.
     pub fn of_request(request: &Request) -> impl Iterator<Item = Self> + '_ {
-        let digest = request.digest();
+        let operations = request.body.operations.iter().zip(0u32..);
+        operations.map(move |(operation, index)| Self::of_operation(request, operation, index))
+    }
+
+    /// Returns the leaf of `operation`, which is at `index` in `request`.
+    pub(crate) fn of_operation(request: &Request, operation: &Operation, index: u32) -> Self {
         let body = &request.body;
-        body.operations.iter().zip(0u32..).map(move |(operation, index)| Self {
+        Self {
             session: body.session,
             nonce: body.nonce,
             index,
-            request: digest,
+            request: request.digest(),
             author: operation.author.as_ref().map_or(body.session, |author| author.key),
             query: operation.query,
             payload: Digest::of(&operation.payload),
-        })
+        }
     }
 
     /// Returns the leaf's Merkle hash.

@@ -87,7 +87,10 @@ fn a_receipt_has_the_format_of_its_request() {
         for (index, text) in (0..).zip(&texts) {
             let [first, second] = [0, 1].map(|replica| {
                 let mut parts = cluster.parts(replica, &[&executed], position, index);
-                parts.payload_path = nested::prove(&block, &requests[position].digest(), index).unwrap().2;
+                parts.payload_path = nested::PayloadTree::new(&block)
+                    .prove(&block, &requests[position].digest(), index)
+                    .unwrap()
+                    .2;
                 parts
             });
             let receipt = Receipt::build(&cluster.keyring, &[&first, &second], &Verifier::default()).unwrap();

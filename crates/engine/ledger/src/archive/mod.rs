@@ -13,6 +13,7 @@ mod horizon;
 mod pending;
 #[doc(hidden)]
 pub mod probes;
+mod receipt_cache;
 mod retention;
 mod rows;
 mod serving;
@@ -25,6 +26,7 @@ pub use bundles::{bundles, page};
 pub use commit::ArchiveCommit;
 pub(crate) use horizon::Horizon;
 pub use pending::PendingBlocks;
+pub use receipt_cache::{HashedBlock, ReceiptCache};
 pub use store::{ArchiveSnapshot, ArchiveStore, Page};
 
 use crate::error::ExecutionError;
@@ -107,6 +109,7 @@ impl Archive {
             floor.oldest = floor.oldest.max(executed.next());
         }
         pending.lock().floor = floor;
+        pending.lock().newest = executed;
         Ok(Self { pending, store })
     }
 
@@ -122,7 +125,10 @@ impl Archive {
     pub fn drop_above(&self, executed: Sequence) -> Result<bool, ExecutionError> {
         let dropped = retention::above(&*self.store, executed)?;
         let is_any = !dropped.is_empty();
-        self.pending.lock().extra_rows = dropped;
+        let mut pending = self.pending.lock();
+        pending.extra_rows = dropped;
+        pending.newest = pending.newest.min(executed);
+        pending.revision += 1;
         Ok(is_any)
     }
 

@@ -32,11 +32,17 @@ pub(super) struct Pending {
     pub(super) extra_rows: Vec<Row>,
     pub(super) floor: PruneBounds,
     stored_floor: PruneBounds,
+    /// The block that was executed last.
+    pub(super) newest: Sequence,
+    /// Grows whenever a block up to `newest` may have been replaced or rolled back.
+    pub(super) revision: u64,
 }
 
 impl Pending {
     pub(super) fn add(&mut self, block: Arc<ArchivedBlock>) {
         let sequence = block.sequence();
+        self.revision += u64::from(sequence <= self.newest);
+        self.newest = sequence;
         for (session, nonce) in block.ended_requests() {
             self.ended.add(session, nonce, sequence);
         }
@@ -62,6 +68,7 @@ impl Pending {
     pub(super) const fn on_rolled_back(&mut self, stored: PruneBounds) {
         self.floor.swept = stored.swept;
         self.stored_floor = stored;
+        self.revision += 1;
     }
 
     /// Builds a commit from everything buffered. The blocks stay readable here until the commit is

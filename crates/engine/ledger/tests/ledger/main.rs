@@ -22,6 +22,7 @@ mod network;
 mod query_queue;
 mod ranges;
 mod read_views;
+mod receipt_cache;
 mod replaced_states;
 mod savepoints;
 mod saving;

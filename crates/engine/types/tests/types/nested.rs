@@ -106,17 +106,18 @@ fn the_operations_of_both_forms_have_paths_to_the_payload_root() {
     assert!(block.is_consistent());
     assert_eq!(block.payload_leaves().len(), 9);
     let root = Some(block.header.body.payload_root);
+    let tree = nested::PayloadTree::new(&block);
     for request in &requests {
         let count = u32::try_from(request.body.operations.len()).unwrap();
         for index in (0..count).filter(|index| *index < 70 || index % 31 == 0) {
-            let (operation, leaf, path) = nested::prove(&block, &request.digest(), index).unwrap();
+            let (operation, leaf, path) = tree.prove(&block, &request.digest(), index).unwrap();
             assert_eq!((operation, leaf.index), (&request.body.operations[index as usize], index));
             let roots = (nested_root(&leaf, &operation.payload, &path), path.root_from(leaf.digest()));
             assert_eq!(roots, if nested::is_nested(request) { (root, None) } else { (None, root) });
         }
-        assert_eq!(nested::prove(&block, &request.digest(), count), None);
+        assert_eq!(tree.prove(&block, &request.digest(), count), None);
     }
-    assert_eq!(nested::prove(&block, &Digest::ZERO, 0), None);
+    assert_eq!(tree.prove(&block, &Digest::ZERO, 0), None);
 }
 
 /// M15
@@ -135,7 +136,8 @@ fn a_nested_path_covers_every_field_of_its_operation() {
         |leaf| leaf.query ^= true,
     ];
     for index in 0..20 {
-        let (operation, leaf, path) = nested::prove(&block, &nested(1, 20).digest(), index).unwrap();
+        let (operation, leaf, path) =
+            nested::PayloadTree::new(&block).prove(&block, &nested(1, 20).digest(), index).unwrap();
         assert_eq!(nested_root(&leaf, &operation.payload, &path), root);
         assert_ne!(nested_root(&leaf, b"other", &path), root);
         for change in changes {
@@ -150,6 +152,8 @@ fn a_nested_path_covers_every_field_of_its_operation() {
 #[test]
 fn two_paths_do_not_show_that_other_operations_are_equal() {
     let block = block(vec![nested(1, 4), nested(2, 4)]);
-    let [first, second] = [1, 2].map(|nonce| nested::prove(&block, &nested(nonce, 4).digest(), 0).unwrap().2);
+    let [first, second] = [1, 2].map(|nonce| {
+        nested::PayloadTree::new(&block).prove(&block, &nested(nonce, 4).digest(), 0).unwrap().2
+    });
     assert!(first.siblings[..3].iter().all(|sibling| !second.siblings.contains(sibling)));
 }

@@ -16,6 +16,7 @@ use crate::process::{DemoBehaviour, NodeError, lower_priority};
 use crate::serving::feed::Topic;
 use crate::serving::{ServingState, reply_on};
 use outvote_crypto::Scheme;
+use outvote_ledger::archive::ReceiptCache;
 use outvote_ledger::{Archive, ArchivedBlock};
 use outvote_replica::ReplySigner;
 use outvote_types::client::NO_BLOCK_STREAM;
@@ -23,7 +24,7 @@ use outvote_types::{Blob, Nonce, PublicKey, Reply, Sequence, Signed, ToClient};
 use outvote_util::bounds::FairQueue;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
 use std::time::{Duration, Instant};
 
 /// The approximate number of outcome lookups per batch. All lookups for the same block share one
@@ -32,10 +33,15 @@ use std::time::{Duration, Instant};
 const OUTCOMES_AT_ONCE: usize = 1024;
 /// The maximum number of connections served between two batches of outcome lookups.
 const TURNS_AT_ONCE_MAX: usize = 64;
-/// The approximate time limit for serving connections between two batches of outcome lookups. A
-/// receipt from a block with 65,536 operations takes hundreds of thousands of hashes, and clients
-/// resend their requests every second.
+/// The approximate time limit for serving connections between two batches of outcome lookups. The
+/// first receipt from a block with 65,536 operations takes hundreds of thousands of hashes, and
+/// clients resend their requests every second.
 const TURNS_WITHIN: Duration = Duration::from_secs(1);
+/// The size of the cache of blocks for receipts. A block of 65,536 operations takes about half.
+const RECEIPT_CACHE_BYTES: usize = 64 << 20;
+/// The cache is emptied this long after its first use, so that neither an idle replica nor a steady
+/// trickle of receipts keeps blocks in memory.
+const RECEIPT_CACHE_LIFETIME: Duration = Duration::from_secs(5);
 
 /// The sending end of the lookup thread's queue.
 pub(crate) type LookupSender = Sender<LookupJob>;
@@ -91,6 +97,9 @@ pub(crate) struct Lookups {
     pub(super) connections: Connections,
     pub(super) followers: Followers,
     pub(super) archive: Archive,
+    pub(super) receipt_cache: ReceiptCache,
+    /// When to empty `receipt_cache`, or `None` if it is unused.
+    cache_expiry: Option<Instant>,
     pub(super) state: Arc<ServingState>,
     pub(super) reply_signer: ReplySigner,
     throttle: Throttle,
@@ -114,6 +123,8 @@ impl Lookups {
                 state.recorder.clone(),
             ),
             followers: Followers::new(common.follower_count),
+            receipt_cache: ReceiptCache::new(archive.clone(), RECEIPT_CACHE_BYTES),
+            cache_expiry: None,
             archive,
             reply_signer: state.identity().reply_signer(scheme),
             throttle: Throttle::new(),
@@ -128,11 +139,21 @@ impl Lookups {
     pub(crate) fn run(mut self, jobs: &Receiver<LookupJob>) -> Result<(), NodeError> {
         lower_priority();
         loop {
+            if self.cache_expiry.take_if(|expiry| *expiry <= Instant::now()).is_some() {
+                self.receipt_cache.clear();
+            }
             let mut first = None;
             if self.lines.is_empty() {
-                let Ok(job) = jobs.recv() else { return Ok(()) };
+                let received = match self.cache_expiry {
+                    Some(expiry) => jobs.recv_timeout(expiry.saturating_duration_since(Instant::now())),
+                    None => jobs.recv().map_err(RecvTimeoutError::from),
+                };
+                match received {
+                    Ok(job) => first = Some(job),
+                    Err(RecvTimeoutError::Timeout) => continue,
+                    Err(RecvTimeoutError::Disconnected) => return Ok(()),
+                }
                 self.throttle.begin();
-                first = Some(job);
             }
             let mut outcomes = Vec::new();
             let mut turns = Vec::new();
@@ -204,6 +225,7 @@ impl Lookups {
     fn asked(&mut self, id: ConnectionId, ask: LookupRequest) -> Result<(), NodeError> {
         match ask {
             LookupRequest::Receipt { query, place } => {
+                self.cache_expiry.get_or_insert_with(|| Instant::now() + RECEIPT_CACHE_LIFETIME);
                 let parts = self.receipt_parts(id, &place)?.map(Box::new);
                 self.send(id, ToClient::Receipt { id: query, parts });
             }

@@ -4,11 +4,12 @@ use super::ConnectionId;
 use super::lookups::Lookups;
 use crate::process::NodeError;
 use crate::serving::reply_on;
-use outvote_ledger::ArchivedBlock;
+use outvote_ledger::archive::HashedBlock;
 use outvote_types::client::{MAX_PROOF_HEADERS, ReceiptParts};
 use outvote_types::{
-    Blob, BoundedVec, Certificate, Digest, Nonce, PublicKey, Sequence, Signature, SignedHeader, nested,
+    Blob, BoundedVec, Certificate, Digest, Nonce, PublicKey, Sequence, Signature, SignedHeader,
 };
+use std::sync::Arc;
 
 /// Identifies the operation that a receipt is requested for.
 pub(crate) enum OperationLocator {
@@ -24,7 +25,7 @@ impl Lookups {
     /// Returns the parts of a receipt, or `None` if this replica has not executed the operation,
     /// may not send signed replies, or may not show the operation to this client.
     pub(super) fn receipt_parts(
-        &self,
+        &mut self,
         requester: ConnectionId,
         place: &OperationLocator,
     ) -> Result<Option<ReceiptParts>, NodeError> {
@@ -33,12 +34,14 @@ impl Lookups {
             return Ok(None);
         }
         // R16: check a named operation before the lookup, whose duration would show that it exists.
-        let keys = &self.state.proven_keys;
+        let state = Arc::clone(&self.state);
+        let keys = &state.proven_keys;
         if matches!(place, OperationLocator::Named { session, nonce, .. } if !keys.may_see(requester, session, *nonce))
         {
             return Ok(None);
         }
         let Some((executed, position)) = self.locate(place)? else { return Ok(None) };
+        let executed = &executed.archived;
         let Some(result) = executed.results.get(position) else { return Ok(None) };
         // R16: another member stores the same blocks, and its routes decide who gets the receipt.
         let is_member =
@@ -46,15 +49,15 @@ impl Lookups {
         if !is_member && !keys.may_see(requester, &result.session, result.nonce) {
             return Ok(None);
         }
-        let Some(ordered) = self.archive.block(result.ordered_at)? else { return Ok(None) };
-        let proven = nested::prove(ordered.block(), &result.leaf.request, result.leaf.index);
+        let Some(ordered) = self.receipt_cache.block(result.ordered_at)? else { return Ok(None) };
+        let proven = ordered.prove(&result.leaf.request, result.leaf.index);
         let Some((operation, leaf, payload_path)) = proven else { return Ok(None) };
         // R14: a receipt contains the query and its response.
         if operation.query {
             return Ok(None);
         }
-        let Some((headers, certificate)) = self.proof(ordered.sequence())? else { return Ok(None) };
-        let released = if executed.sequence() == ordered.sequence() {
+        let Some((headers, certificate)) = self.proof(result.ordered_at)? else { return Ok(None) };
+        let released = if executed.sequence() == result.ordered_at {
             None
         } else {
             let Some(proof) = self.proof(executed.sequence())? else { return Ok(None) };
@@ -78,40 +81,43 @@ impl Lookups {
             result_leaf: result.leaf.clone(),
             result_path,
             answer: result.answer.clone(),
-            reply: reply_on(&executed, &self.reply_signer),
+            reply: reply_on(executed, &self.reply_signer),
         }))
     }
 
-    fn locate(
-        &self,
-        place: &OperationLocator,
-    ) -> Result<Option<(std::sync::Arc<ArchivedBlock>, usize)>, NodeError> {
+    fn locate(&mut self, place: &OperationLocator) -> Result<Option<(Arc<HashedBlock>, usize)>, NodeError> {
         match place {
             OperationLocator::Named { session, nonce, index } => {
                 let Some(sequence) = self.archive.executed_at(session, *nonce)? else {
                     return Ok(None);
                 };
-                let Some(block) = self.shown_block(sequence)? else { return Ok(None) };
-                let position = block
-                    .results
-                    .iter()
-                    .position(|result| result.is_result_of(session, *nonce) && result.leaf.index == *index);
+                let Some(block) = self.shown_receipt_block(sequence)? else { return Ok(None) };
+                let position =
+                    block.archived.results.iter().position(|result| {
+                        result.is_result_of(session, *nonce) && result.leaf.index == *index
+                    });
                 Ok(position.map(|position| (block, position)))
             }
             OperationLocator::At { sequence, position } => {
-                let Some(block) = self.shown_block(*sequence)? else { return Ok(None) };
+                let Some(block) = self.shown_receipt_block(*sequence)? else { return Ok(None) };
                 Ok(usize::try_from(*position).ok().map(|position| (block, position)))
             }
         }
     }
 
+    /// Like `shown_block`, but through the cache.
+    fn shown_receipt_block(&mut self, sequence: Sequence) -> Result<Option<Arc<HashedBlock>>, NodeError> {
+        Ok(self.receipt_cache.block(sequence)?.filter(|_| self.state.policy.may_reply()))
+    }
+
     /// Returns the headers from `sequence` up to the nearest block that has its own COMMIT
     /// certificate, and that certificate.
-    fn proof(&self, sequence: Sequence) -> Result<Option<Proof>, NodeError> {
+    fn proof(&mut self, sequence: Sequence) -> Result<Option<Proof>, NodeError> {
         let mut headers = Vec::new();
         let mut at = sequence;
         while headers.len() < MAX_PROOF_HEADERS {
-            let Some(block) = self.archive.block(at)? else { return Ok(None) };
+            let Some(hashed) = self.receipt_cache.block(at)? else { return Ok(None) };
+            let block = &hashed.archived;
             headers.push(block.block().header.clone());
             if let Some(certificate) = self.archive.certificate(at)? {
                 return Ok(Some((BoundedVec::truncated(headers), certificate)));
