@@ -1,6 +1,7 @@
 //! Requests and shares the room keys that a device did not receive through a rotation.
 
 use super::device::Device;
+use super::many_rooms::RoomStep;
 use super::rotations::stale_response;
 use crate::error::Error;
 use crate::session::{ChatSession, unexpected_response};
@@ -203,13 +204,13 @@ impl Device {
             self.catch_up_to_read(&status).await?;
             self.fetch_room_keys_of_code(&notebook, code, &secrets).await?;
         }
-        for status in self.sync_rooms().await?.iter().filter(|status| status.room != notebook) {
-            self.fetch_room_keys_of_code(&status.room, code, &secrets).await?;
-        }
+        let statuses = self.sync_rooms().await?;
+        let others: Vec<_> = statuses.iter().filter(|status| status.room != notebook).collect();
+        self.for_each_room(&others, RoomStep::FetchKeysOfCode { code, secrets: &secrets }).await?;
         self.sync_rooms().await.map(drop)
     }
 
-    async fn fetch_room_keys_of_code(
+    pub(super) async fn fetch_room_keys_of_code(
         &self,
         room: &str,
         code: PublicKey,

@@ -18,6 +18,7 @@ mod encrypt;
 mod invitation;
 mod key_sharing;
 mod maintenance;
+mod many_rooms;
 mod notebook;
 mod own_marks;
 mod pins;

@@ -90,7 +90,7 @@ impl Device {
             }
         }
         let is_just_linked = self.keyring.read(|data| data.pins.linked_us.abs_diff(now_us()) < LINK_GRACE_US);
-        if is_just_linked && pins == PinSet::default() {
+        if is_just_linked && *pins == PinSet::default() {
             return Err(Error::pending("your other device has not confirmed your rooms yet. Try again"));
         }
         let reason = if pins.room(room).is_some() {

@@ -2,6 +2,7 @@
 //! with them.
 
 use super::device::Device;
+use super::many_rooms::RoomStep;
 use crate::error::{Error, ErrorKind, Remedy};
 use crate::notice::Notice;
 use crate::session::unexpected_response;
@@ -102,17 +103,16 @@ impl Device {
         if self.keyring.read(|data| data.pins.is_enforced) {
             self.read_pins(&statuses).await?;
         }
-        for status in &statuses {
-            let is_unchanged = self.keyring.room(&status.room, |data| {
+        let is_unchanged = |status: &EncryptionStatus| {
+            self.keyring.room(&status.room, |data| {
                 let is_titled = data.has_numbered_title() || !is_random_name(&status.room);
                 (data.progress.rotations, data.progress.shares) == (status.number, status.shares)
                     && is_titled
                     && !data.lacks_names()
-            });
-            if !is_unchanged {
-                self.catch_up_to_read(status).await?;
-            }
-        }
+            })
+        };
+        let changed: Vec<_> = statuses.iter().filter(|status| !is_unchanged(status)).collect();
+        self.for_each_room(&changed, RoomStep::CatchUp).await?;
         self.name_rooms(&statuses.iter().map(|status| &*status.room).collect::<Vec<_>>()).await?;
         Ok(statuses)
     }

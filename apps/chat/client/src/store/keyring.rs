@@ -1,22 +1,14 @@
 //! The keys and verified state that a device stores for encrypted rooms, in one file next to its
 //! signing key.
 
-use super::json_file::write_json;
 use super::pins::PinRecord;
 use super::removals::Removals;
 use super::signed_lists::SignedLists;
-use crate::error::{Error, ErrorKind};
-use crate::notice::Notice;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_chat_core::sealed::{DecryptionKey, RoomKey, TitleEntry};
-use outvote_client_dir::files;
 use outvote_types::{Digest, PublicKey};
-use outvote_util::os::Lock;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 /// How many of a room's submitted rotations are remembered. Only the latest can still be committed.
 const SUBMITTED_ROTATIONS: usize = 8;
@@ -264,137 +256,5 @@ impl RoomRecord {
 
     pub(crate) fn link(&self) -> Option<(PublicKey, PublicKey)> {
         self.link.read()
-    }
-}
-
-/// The keyring file, with a cached copy of its contents.
-pub struct Keyring {
-    path: PathBuf,
-    cluster: Digest,
-    data: Mutex<KeyringData>,
-    /// Whether `data` holds changes that could not be written to the file.
-    is_unsaved: AtomicBool,
-    on_notice: Box<dyn Fn(&Notice) + Send + Sync>,
-}
-
-impl Keyring {
-    pub(crate) fn open(
-        path: PathBuf,
-        cluster: Digest,
-        on_notice: impl Fn(&Notice) + Send + Sync + 'static,
-    ) -> Result<Self, Error> {
-        let is_unsaved = AtomicBool::new(false);
-        let on_notice = Box::new(on_notice);
-        let keyring = Self { path, cluster, data: Mutex::default(), is_unsaved, on_notice };
-        keyring.reload()?;
-        Ok(keyring)
-    }
-
-    /// Returns the key that identifies this device's user, if it has been recorded.
-    pub(crate) fn person(&self) -> Option<PublicKey> {
-        self.read(|data| data.person.read())
-    }
-
-    /// Records this device's user, which never changes. Write errors are ignored, because the user
-    /// can be queried again.
-    pub fn record_person(&self, person: &PublicKey) {
-        let _ = self.update(|data| data.person = Hex::of(person));
-    }
-
-    /// Returns how many of a room's keys this device has.
-    pub fn key_count(&self, room: &str) -> usize {
-        self.room(room, RoomRecord::key_count)
-    }
-
-    /// Returns the label of an invitation link, if this device created the link.
-    pub fn label(&self, link: &PublicKey) -> Option<String> {
-        self.read(|data| data.labels.get(&link.to_hex()).cloned())
-    }
-
-    /// Calls `read` with the cached contents.
-    pub(crate) fn read<T>(&self, read: impl FnOnce(&KeyringData) -> T) -> T {
-        read(&self.data.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// Calls `read` with the cached data of one room.
-    pub(crate) fn room<T>(&self, room: &str, read: impl FnOnce(&RoomRecord) -> T) -> T {
-        self.read(|data| read(data.rooms.get(room).unwrap_or(&RoomRecord::default())))
-    }
-
-    /// Picks up the changes of other processes.
-    pub(crate) fn reload(&self) -> Result<(), Error> {
-        let mut data = self.data.lock().unwrap_or_else(PoisonError::into_inner);
-        let stored = self.load()?;
-        if self.is_unsaved.load(Ordering::Relaxed) {
-            data.secrets = stored.secrets;
-        } else {
-            *data = stored;
-        }
-        Ok(())
-    }
-
-    /// Changes the file, and fails if it cannot be written. The change sees the file's present
-    /// content, under a lock where the file system has locks.
-    pub(crate) fn update<T>(&self, change: impl FnOnce(&mut KeyringData) -> T) -> Result<T, Error> {
-        let mut data = self.data.lock().unwrap_or_else(PoisonError::into_inner);
-        let _lock = self.lock_file()?;
-        let before = self.load()?;
-        let mut after = before.clone();
-        let result = change(&mut after);
-        if after != before {
-            self.save(&after)?;
-            self.is_unsaved.store(false, Ordering::Relaxed);
-        }
-        if !self.is_unsaved.load(Ordering::Relaxed) {
-            *data = after;
-        }
-        Ok(result)
-    }
-
-    /// Like [`Keyring::update`], for data that can be fetched again. If the file cannot be written,
-    /// the change is kept in memory, so that rooms stay readable in a read-only directory.
-    pub(crate) fn cache<T>(&self, change: impl FnOnce(&mut KeyringData) -> T) -> Result<T, Error> {
-        let mut data = self.data.lock().unwrap_or_else(PoisonError::into_inner);
-        if self.is_unsaved.load(Ordering::Relaxed) {
-            return Ok(change(&mut data));
-        }
-        let _lock = self.lock_file()?;
-        let before = self.load()?;
-        *data = before.clone();
-        let result = change(&mut data);
-        if *data != before
-            && let Err(error) = self.save(&data)
-        {
-            self.is_unsaved.store(true, Ordering::Relaxed);
-            (self.on_notice)(&Notice::KeysNotSaved { reason: error.to_string() });
-        }
-        Ok(result)
-    }
-
-    fn lock_file(&self) -> Result<Lock, Error> {
-        let folder = self.path.parent().unwrap_or(&self.path);
-        let lock = Lock::for_path(folder).map_err(|error| files::cannot("open", folder, &error))?;
-        let _ = lock.lock();
-        Ok(lock)
-    }
-
-    fn save(&self, data: &KeyringData) -> Result<(), Error> {
-        write_json(&self.path, data)
-    }
-
-    fn load(&self) -> Result<KeyringData, Error> {
-        let text = files::read_secret(&self.path)?;
-        let data: KeyringData = serde_json::from_str(text.as_deref().unwrap_or("{}")).map_err(|error| {
-            Error::new(
-                ErrorKind::Directory,
-                format!(
-                    "{} is damaged: {error}. Move it away, or restore it from a copy. If you move the file \
-                     away, your other devices and the members of your rooms will share the room keys \
-                     with this device again",
-                    self.path.display()
-                ),
-            )
-        })?;
-        Ok(if data.cluster.read() == Some(self.cluster) { data } else { data.carry_over(&self.cluster) })
     }
 }

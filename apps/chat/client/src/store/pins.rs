@@ -1,8 +1,10 @@
 //! K14: stores the pins from the user's notebook.
 
-use super::keyring::{Hex, Keyring, KeyringData};
+use super::keyring::{Hex, KeyringData};
+use super::keyring_handle::Keyring;
 use outvote_chat_core::sealed::{Pin, PinSet};
 use serde::{Deserialize, Serialize};
+use std::sync::{Arc, PoisonError};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -15,6 +17,13 @@ pub(crate) struct PinRecord {
     /// The index of the first notebook entry that has not been searched for pins.
     pub(crate) next: u64,
     set: Hex,
+}
+
+/// The pins in their stored and their decoded form. Each room's check needs all of them.
+#[derive(Default)]
+pub(super) struct DecodedPins {
+    stored: Hex,
+    set: Arc<PinSet>,
 }
 
 impl PinRecord {
@@ -51,12 +60,20 @@ impl KeyringData {
 }
 
 impl Keyring {
-    pub(crate) fn pins(&self) -> PinSet {
-        self.read(|data| data.pins.set.read()).unwrap_or_default()
+    pub(crate) fn pins(&self) -> Arc<PinSet> {
+        self.read(|data| {
+            let stored = &data.pins.set;
+            let mut decoded = self.decoded_pins.lock().unwrap_or_else(PoisonError::into_inner);
+            if decoded.stored != *stored {
+                *decoded =
+                    DecodedPins { stored: stored.clone(), set: Arc::new(stored.read().unwrap_or_default()) };
+            }
+            Arc::clone(&decoded.set)
+        })
     }
 
     /// Returns the pins if this device was linked or recovered.
-    pub(crate) fn enforced_pins(&self) -> Option<PinSet> {
+    pub(crate) fn enforced_pins(&self) -> Option<Arc<PinSet>> {
         self.read(|data| data.pins.is_enforced).then(|| self.pins())
     }
 }

@@ -1,7 +1,8 @@
 //! H40: remembers removals and revocations across a move to a new cluster, which may have continued
 //! from a state before them.
 
-use super::keyring::{Hex, Keyring, KeyringData};
+use super::keyring::{Hex, KeyringData};
+use super::keyring_handle::Keyring;
 use crate::error::Error;
 use outvote_chat_core::devices::Chain;
 use outvote_chat_core::sealed::{KeyHistory, RotationPlan};

@@ -2,7 +2,8 @@
 //! the title that it had when this device first saw it. Once used, the name stays fixed, so that
 //! scripts keep working and no later room can take it over.
 
-use super::keyring::{Keyring, KeyringData, RoomRecord};
+use super::keyring::{KeyringData, RoomRecord};
+use super::keyring_handle::Keyring;
 use crate::error::Error;
 use outvote_chat_core::sealed::{TitleEntry, is_random_name, primitives};
 use outvote_chat_core::terminal::escape_name;

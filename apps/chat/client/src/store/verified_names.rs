@@ -1,6 +1,7 @@
 //! K13: stores the names that verified rosters bind to users' keys.
 
-use super::keyring::{Keyring, KeyringData};
+use super::keyring::KeyringData;
+use super::keyring_handle::Keyring;
 use crate::error::Error;
 use outvote_chat_core::sealed::VerifiedNames;
 use outvote_types::PublicKey;
