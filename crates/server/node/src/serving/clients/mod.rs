@@ -26,6 +26,7 @@ mod query_budget;
 mod receipts;
 mod recent_requests;
 mod replies;
+mod request_stage;
 mod requests;
 mod restart_duplicates;
 mod results;

@@ -1,13 +1,14 @@
 //! Does the I/O for one connection's requests. They wait in admission control, are then decoded and
 //! verified, and go to the core. Those that were already executed are answered from the archive.
 
-use super::admission::{Admitted, TurnGuard};
+use super::admission::Admitted;
 use super::connection::ConnectionContext;
 use super::lookups::LookupJob;
-use super::signature_credit::SignatureCredit;
+use super::request_stage::{Batch, Facts, Stage, Turns};
+use super::signature_credit::{CreditInUse, SignatureCredit};
 use super::standing::{standings, start_trial};
 use super::{ConnectionId, DispatcherJob};
-use outvote_admission::{Busy, Candidate, RawRequest, Standing};
+use outvote_admission::{Busy, Candidate, RawRequest};
 use outvote_crypto::PendingRequests;
 use outvote_types::client::MAX_REQUESTS_PER_MESSAGE;
 use outvote_types::{Blob, Nonce, PublicKey, Request, ToClient, Verified, decode};
@@ -29,9 +30,6 @@ pub(super) const LOOKUP_COST: usize = 20;
 const NOTIFY_INTERVAL: Duration = Duration::from_millis(600);
 /// How long the requests of a client that has stopped sending may still wait for their turn.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(250);
-
-/// What admission control needs to know about a request once its signatures are verified.
-type Facts = (Candidate, Option<Standing>);
 
 /// Handles one connection's requests. The connection's task and the verification workers share it.
 pub(super) struct Submitter {
@@ -140,67 +138,89 @@ impl Submitter {
             let decoded: Result<Vec<Request>, _> =
                 requests.into_iter().map(|raw| decode(&raw.bytes)).collect();
             let Ok(requests) = decoded else { return };
-            self.verify(requests, held_since, guards).await;
+            self.verify(requests, Turns { guards, held_since }).await;
         }
     }
 
-    async fn verify(
-        self: &Arc<Self>,
-        mut requests: Vec<Request>,
-        held_since: Option<Instant>,
-        turns: Vec<TurnGuard>,
-    ) {
-        let context = &self.context;
+    /// Moves the requests from one [`Stage`] to the next, until they leave this task.
+    async fn verify(self: &Arc<Self>, requests: Vec<Request>, turns: Turns) {
+        let mut stage = Stage::Decoded(requests);
+        loop {
+            stage = match stage {
+                Stage::Decoded(requests) => self.answer_executed(requests),
+                Stage::Answered => return,
+                Stage::Unanswered(requests) => self.prepare(requests).await,
+                Stage::Prepared(batch) => self.verify_first(batch).await,
+                Stage::Credited(batch, credit) => return self.verify_rest(batch, Some(credit), turns),
+                Stage::Forged(batch) => {
+                    self.verify_rest(batch, None, turns);
+                    // P9: verify nothing more, because `fault` is about to end this connection.
+                    std::future::pending().await
+                }
+            };
+        }
+    }
+
+    /// E4, P8: requests that were already executed are answered without verifying them again.
+    fn answer_executed(&self, mut requests: Vec<Request>) -> Stage {
         let state = &self.context.state;
-        // E4, P8: requests that were already executed are answered without verifying them again.
         // R16: in a private application they are verified, or a guessed request would be answered.
         if !state.proven_keys.is_private {
             let done = requests.extract_if(.., |request| state.recent_requests.has(&request.digest()));
             self.send_outcomes(done.map(|request| (request.body.session, request.body.nonce)).collect());
         }
-        if requests.is_empty() {
-            return;
-        }
+        if requests.is_empty() { Stage::Answered } else { Stage::Unanswered(requests) }
+    }
+
+    /// P8: checks sizes, keys and duplicates before any signature is verified.
+    async fn prepare(&self, requests: Vec<Request>) -> Stage {
+        let context = &self.context;
         let facts = self.facts_about(&requests).await;
-        let are_new = facts.iter().all(|(one, _)| context.restart_duplicates.is_new(&one.session, one.nonce));
-        // P8: check sizes, keys and duplicates before verifying any signature.
+        let needs_archive =
+            facts.iter().any(|(one, _)| !context.restart_duplicates.is_new(&one.session, one.nonce));
         let pending = context.checker.prepare(requests);
         let cost = pending.checks.len().saturating_sub(facts.len());
         self.unpaid.fetch_add(cost, Ordering::Relaxed);
-        // P9: verify a few signatures first, and the rest only if those are valid.
-        let (pending, known, judged) = match self.credit.verify_first(&pending.checks, &context.workers).await
-        {
-            Ok((good, judged)) => (pending, vec![true; good], Some(judged)),
-            Err(mut found) => {
+        Stage::Prepared(Batch { pending, facts, verdicts: Vec::new(), needs_archive })
+    }
+
+    /// P9: verifies a few signatures first, so that the rest is verified only if those are valid.
+    async fn verify_first(&self, batch: Batch) -> Stage {
+        match self.credit.verify_first(&batch.pending.checks, &self.context.workers).await {
+            Ok((valid, credit)) => Stage::Credited(Batch { verdicts: vec![true; valid], ..batch }, credit),
+            Err(mut verdicts) => {
                 // P9: cut off the sender. The requests that were not verified are neither accepted
                 // nor reported as invalid.
                 self.fault.notify_one();
-                let pending = pending.first(found.len());
-                found.truncate(pending.checks.len());
-                (pending, found, None)
+                let pending = batch.pending.first(verdicts.len());
+                verdicts.truncate(pending.checks.len());
+                Stage::Forged(Batch { pending, verdicts, ..batch })
             }
-        };
-        let rest = pending.checks[known.len()..].to_vec();
-        let has_forged = judged.is_none();
+        }
+    }
+
+    /// Verifies the remaining signatures, here or on a worker, and then passes the requests that
+    /// are valid, new and admitted to the core.
+    fn verify_rest(self: &Arc<Self>, batch: Batch, credit: Option<CreditInUse>, turns: Turns) {
+        let context = &self.context;
+        let Batch { pending, facts, verdicts, needs_archive } = batch;
+        let rest = pending.checks[verdicts.len()..].to_vec();
         // An archive lookup goes to a worker, so that it does not block the connection's thread.
         let is_inline =
-            are_new && context.inline_verify.needs_no_worker(Instant::now(), facts.len(), rest.len());
+            !needs_archive && context.inline_verify.needs_no_worker(Instant::now(), facts.len(), rest.len());
         let submitter = Arc::clone(self);
-        let finish = move |found: Vec<bool>| {
-            if let Some(judged) = judged.filter(|_| !found.contains(&false)) {
-                judged.mark_valid();
+        let submit = move |found: Vec<bool>| {
+            if let Some(credit) = credit.filter(|_| !found.contains(&false)) {
+                credit.mark_valid();
             }
-            let new = submitter.new_requests(pending, &[known, found].concat(), facts);
-            submitter.context.ports.orderer.submit(submitter.admit(new), held_since, Box::new(turns));
+            let new = submitter.new_requests(pending, &[verdicts, found].concat(), facts);
+            let admitted = submitter.admit(new);
+            submitter.context.ports.orderer.submit(admitted, turns.held_since, Box::new(turns.guards));
         };
         if is_inline {
-            finish(context.checker.judge(&rest));
+            submit(context.checker.judge(&rest));
         } else {
-            context.workers.verify(rest, Box::new(finish));
-        }
-        if has_forged {
-            // P9: verify nothing more, because `fault` is about to end this connection.
-            std::future::pending::<()>().await;
+            context.workers.verify(rest, Box::new(submit));
         }
     }
 
