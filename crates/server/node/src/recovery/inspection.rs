@@ -155,17 +155,27 @@ impl<'a> Inspection<'a> {
 
     /// Compares the program with the small files. One that does not fit must not execute anything.
     pub(super) fn inspect_program(&mut self, application: &dyn Application, types: Option<&Upgrade>) {
-        let is_recorded = check_first_rules(self.home, self.identity.lineage.first(), application)
-            .and_then(|()| self.home.is_assigned_to(application.application_name()))
-            .and_then(|is_recorded| types.map_or(Ok(()), Upgrade::check).map(|()| is_recorded))
-            .and_then(|is_recorded| {
-                check_blob_list(self.path(ReplicaFile::Blobs), application).map(|()| is_recorded)
-            });
-        match is_recorded {
+        match self.compare_program(application, types) {
             Ok(true) => {}
             Ok(false) => self.facts.program = Program::Unrecorded,
             Err(error) => self.note_other_program(error),
         }
+    }
+
+    /// Returns whether the directory records the application's name. Fails if the program does not
+    /// fit.
+    fn compare_program(
+        &self,
+        application: &dyn Application,
+        types: Option<&Upgrade>,
+    ) -> Result<bool, NodeError> {
+        check_first_rules(self.home, self.identity.lineage.first(), application)?;
+        let is_recorded = self.home.is_assigned_to(application.application_name())?;
+        if let Some(types) = types {
+            types.check()?;
+        }
+        check_blob_list(self.path(ReplicaFile::Blobs), application)?;
+        Ok(is_recorded)
     }
 
     /// Finds the newest log, the cluster that owns it, and the replica's role.

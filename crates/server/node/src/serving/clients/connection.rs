@@ -360,8 +360,7 @@ fn send_attestation(
     let dispatcher = ports.dispatcher.clone();
     // R16: a nonce shows when its session sends requests.
     let is_withheld = matches!(subject, Subject::NextNonce(_))
-        && state.proven_keys.is_private
-        && !state.proven_keys.is_member(id, &state.identity().committee.committee);
+        && !state.proven_keys.may_see_all_nonces(id, &state.identity().committee.committee);
     tokio::spawn(async move {
         let attestation = if is_withheld { None } else { attest(&state, &execution, subject).await };
         let json = serde_json::to_vec(&attestation).ok().and_then(Blob::new).unwrap_or_default();
@@ -373,7 +372,7 @@ fn send_attestation(
 
 fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context: &ConnectionContext) {
     // R16: a nonce shows when its session sends requests.
-    if context.state.proven_keys.is_private && !context.state.proven_keys.has(id, &key) {
+    if !context.state.proven_keys.may_see_nonce(id, &key) {
         return;
     }
     // B1: use the shared budget, because a client's lookups stay queued after it disconnects.

@@ -72,6 +72,22 @@ impl ProvenKeys {
         committee.members.iter().any(|member| table.has(id, &member.consensus_key))
     }
 
+    /// R16: returns true if the application is private and the connection is a member's. A member is
+    /// exempt from privacy, because it stores the same blocks.
+    pub(super) fn is_exempt_member(&self, id: ConnectionId, committee: &Committee) -> bool {
+        self.is_private && self.is_member(id, committee)
+    }
+
+    /// R16: returns true if this replica may attest any session's next nonce to the connection.
+    pub(super) fn may_see_all_nonces(&self, id: ConnectionId, committee: &Committee) -> bool {
+        !self.is_private || self.is_member(id, committee)
+    }
+
+    /// R16: returns true if the connection may learn the next nonce of this session.
+    pub(super) fn may_see_nonce(&self, id: ConnectionId, session: &PublicKey) -> bool {
+        !self.is_private || self.has(id, session)
+    }
+
     /// Records that the connection has presented a request whose signatures are valid.
     pub(super) fn note_request(&self, id: ConnectionId, session: PublicKey, nonce: Nonce) {
         if self.is_private {

@@ -44,8 +44,7 @@ impl Lookups {
         let executed = &executed.archived;
         let Some(result) = executed.results.get(position) else { return Ok(None) };
         // R16: another member stores the same blocks, and its routes decide who gets the receipt.
-        let is_member =
-            keys.is_private && keys.is_member(requester, &self.state.identity().committee.committee);
+        let is_member = keys.is_exempt_member(requester, &self.state.identity().committee.committee);
         if !is_member && !keys.may_see(requester, &result.session, result.nonce) {
             return Ok(None);
         }
