@@ -71,6 +71,7 @@ const SCHEDULES: &str = "outvote-schedules";
 /// The crates that the `outvote` program may depend on, with or without the tools.
 const PROGRAM: &[&str] = &[
     OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, OPERATOR, CHAT, TERMINAL, KV, BENCH, TESTKIT,
+    UTIL,
 ];
 
 /// One row for each crate of the workspace.
@@ -140,10 +141,10 @@ pub(crate) const TABLE: &[Row] = &[
     // It serves any application, and reaches the other replicas only as a client.
     row(GATEWAY, &[UTIL, TYPES, CRYPTO, SESSION, CLIENT, NODE]).never(&[SIM, CHAT_CORE]),
     // Clients share the chat's formats with replicas, so they must not bring in the server.
-    row(CHAT_CORE, &[TEXT, LEDGER, CRYPTO, TYPES]).never(&[NODE, "tokio"]),
+    row(CHAT_CORE, &[TEXT, SDK]).never(&[NODE]),
     // Applications add HTTP routes to the node, so they depend on the protocol indirectly. They
     // must not use it directly.
-    row(CHAT, &[CHAT_CORE, UTIL, LEDGER, SESSION, CLIENT, NODE, GATEWAY, HTTPS, CRYPTO, TYPES]).never(&[SIM]),
+    row(CHAT, &[CHAT_CORE, UTIL, SDK, OUTVOTE, NODE, GATEWAY, HTTPS]).never(&[SIM]),
     row(KV, &[SDK, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES]).never(&[SIM]),
     // It measures replicas as processes of their own, from outside: through the client, and as
     // attackers through bare links. Only the library benchmark runs replicas in its own process.
@@ -180,10 +181,8 @@ pub(crate) const TABLE: &[Row] = &[
     // It tests the feed as a user's program would use it.
     row("outvote-copier", &[OUTVOTE]).never(&[SIM]),
     // Bots and other programs use it, so it must not depend on the server or the command line.
-    row(CHAT_CLIENT, &[UTIL, TYPES, CRYPTO, CLIENT, CLIENT_DIR, CHAT_CORE, BLOBS])
-        .never(&[NODE, OUTVOTE, "clap"]),
-    row(TERMINAL, &[UTIL, OUTVOTE, TYPES, CRYPTO, TEXT, CLIENT_DIR, OPERATOR, CHAT, CHAT_CLIENT])
-        .never(&[SIM, BENCH]),
+    row(CHAT_CLIENT, &[UTIL, SDK, CLIENT_DIR, CHAT_CORE]).never(&[NODE, OUTVOTE, "clap"]),
+    row(TERMINAL, &[UTIL, OUTVOTE, TEXT, CLIENT_DIR, OPERATOR, CHAT, CHAT_CLIENT]).never(&[SIM, BENCH]),
     row("outvote-cli", PROGRAM),
     // The `outvote` program with the testing and benchmark commands included.
     row("outvote-laboratory", PROGRAM),

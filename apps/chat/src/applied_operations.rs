@@ -2,7 +2,8 @@
 //! earlier request of its session is held, and a later block applies it without its bytes.
 
 use outvote_node::{ExecutedRequest, ExecutedResult};
-use outvote_types::{Digest, ResultKind};
+use outvote_sdk::Digest;
+use outvote_sdk::protocol::ResultKind;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 

@@ -4,7 +4,8 @@
 //! A request names a consensus key instead of a replica's number. It stays until that key has left
 //! the committee, so an interrupted replacement continues, and a late request replaces nobody else.
 
-use outvote_types::{Committee, Mode, PublicKey};
+use outvote_sdk::committee::Committee;
+use outvote_sdk::{Mode, PublicKey};
 use outvote_util::os::Lock;
 use std::fs::{self, TryLockError};
 use std::io;

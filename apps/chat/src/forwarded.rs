@@ -4,7 +4,7 @@
 use crate::marks::FORWARDED_PREFIX;
 use futures_util::future::join_all;
 use outvote_node::NodeHandle;
-use outvote_types::ReplicaId;
+use outvote_sdk::committee::ReplicaId;
 use tokio::sync::mpsc;
 
 /// B1: the number of messages of each kind that wait for their service.

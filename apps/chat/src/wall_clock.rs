@@ -1,6 +1,6 @@
 //! This replica's own clock, for code that runs outside the replicated state machine.
 
-use outvote_types::WallTime;
+use outvote_sdk::protocol::WallTime;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 pub(crate) fn wall() -> WallTime {

@@ -6,7 +6,6 @@ use outvote::committee::Member;
 use outvote::replica::Network;
 use outvote::{Application, Node, NodeDir, NodeHandle};
 use outvote_chat::terminal::escape_name;
-use outvote_crypto::shell::shell_word;
 use outvote_node::ReplicaFile;
 use outvote_operator::commands::Commands;
 use outvote_operator::common::address::{addresses_for_link, anchor_for_link};
@@ -16,6 +15,7 @@ use outvote_operator::common::identities::Identities;
 use outvote_operator::common::output::Output;
 use outvote_operator::common::web_address::{is_local, local_url};
 use outvote_operator::hooks::{Hooks, Invitation, InvitationFuture};
+use outvote_util::shell::shell_word;
 use std::path::Path;
 use std::sync::Arc;
 

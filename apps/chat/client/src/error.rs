@@ -5,8 +5,8 @@
 
 use outvote_chat_core::devices::DeviceRefusal;
 use outvote_chat_core::{Refusal, explain_rejection};
-use outvote_client::{ClientError, OutboxError};
 use outvote_client_dir::Error as DirError;
+use outvote_sdk::client::{ClientError, OutboxError};
 use std::fmt;
 use std::fmt::Display;
 use std::path::PathBuf;

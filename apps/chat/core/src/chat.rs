@@ -6,10 +6,10 @@ use crate::formats::{
 use crate::keys::NameKind;
 use crate::state::{Records, Writer};
 use crate::{history, injected_bugs, queries, rules, upgrade};
-use outvote_ledger::{
-    Account, Answer, Application, BlobAccess, Context, KeptBlob, Logic, StateReader, StateWriter,
-};
-use outvote_types::{BlobId, Operation, PublicKey};
+use outvote_sdk::application::{Account, Logic};
+use outvote_sdk::blobs::{BlobAccess, BlobId, KeptBlob};
+use outvote_sdk::protocol::Operation;
+use outvote_sdk::{Answer, Application, Context, PublicKey, StateReader, StateWriter};
 
 /// Decodes an operation as the chat's rules version does.
 fn decode(bytes: &[u8], records: Records<'_>) -> Option<ChatOperation> {

@@ -71,6 +71,6 @@ pub use formats::{
 pub use formats::{is_withdrawable, is_withdrawal, withdrawal_index};
 #[doc(hidden)]
 pub use {
-    chat::is_personal, formats::VERIFIER, queries::edits::edited_entries, queries::readers,
-    queries::subscriptions, queries::writers, upgrade::ChatSwitch,
+    chat::is_personal, queries::edits::edited_entries, queries::readers, queries::subscriptions,
+    queries::writers, upgrade::ChatSwitch,
 };

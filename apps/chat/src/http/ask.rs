@@ -9,7 +9,7 @@ use outvote_chat_core::{ChatAnswer, ChatQuestion};
 pub(super) use outvote_gateway::extract::query_bytes as bytes;
 use outvote_node::schema::{self, count, object, open_object, text};
 use outvote_node::{ApiError, NodeHandle, Route};
-use outvote_types::limits::MAX_QUERY_BYTES;
+use outvote_sdk::unstable::encoding::MAX_QUERY_BYTES;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -2,9 +2,11 @@
 
 use super::authorization::LocalReader;
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, capacity_statement};
-use outvote_client::{ClientError, Outcome, SessionKey};
-use outvote_crypto::KeyPair;
 use outvote_node::NodeHandle;
+use outvote_sdk::KeyPair;
+use outvote_sdk::client::ClientError;
+use outvote_sdk::client::untyped::Outcome;
+use outvote_sdk::keys::SessionKey;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -8,7 +8,8 @@ use super::feed::Notification;
 use crate::applied_operations::{Applied, AppliedOperations};
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, Decision, LOBBY, Restriction};
 use outvote_node::{ExecutedBlock, ExecutedRequest, ExecutedResult, NodeHandle};
-use outvote_types::{BoundedVec, PublicKey, Sequence};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{BoundedVec, Sequence};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -2,10 +2,11 @@
 //! would.
 
 use outvote_chat_core::{ChatOperation, Invitation, LOBBY, MAX_GUESTS, Opens, owner_link_operation};
-use outvote_client::{Client, Outcome};
-use outvote_crypto::{KeyPair, sign_author};
 use outvote_node::NodeDir;
-use outvote_types::{Blob, Digest, Domain, Operation, PublicKey, WallTime};
+use outvote_sdk::client::untyped::Outcome;
+use outvote_sdk::keys::sign_author;
+use outvote_sdk::protocol::{Blob, Domain, Operation, WallTime};
+use outvote_sdk::{Client, Digest, KeyPair, PublicKey};
 use std::path::Path;
 use std::sync::Arc;
 

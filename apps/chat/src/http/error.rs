@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use outvote_chat_core::{ChatAnswer, ChatError, ChatQuestion};
 pub(crate) use outvote_gateway::error::{from_client, stopping, wrong_method};
 use outvote_node::{ApiError, NodeHandle};
-use outvote_types::Sequence;
+use outvote_sdk::protocol::Sequence;
 
 /// Runs a query against this replica's own state.
 pub(crate) async fn ask(handle: &NodeHandle, query: &ChatQuestion) -> Result<ChatAnswer, ApiError> {

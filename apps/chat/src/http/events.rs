@@ -14,7 +14,7 @@ use futures_util::stream;
 use outvote_chat_core::readers::{may_read, shares_reading};
 pub(super) use outvote_gateway::listener_slots::{Caller, UNBUFFERED, address_of};
 use outvote_node::{ApiError, NodeHandle, Route, Status};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

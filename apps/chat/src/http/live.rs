@@ -29,7 +29,7 @@ use futures_util::{FutureExt, StreamExt, stream};
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
 use outvote_node::schema::flag;
 use outvote_node::{ApiError, ExecutedBlocks, NodeHandle, Route, Status};
-use outvote_types::Sequence;
+use outvote_sdk::protocol::Sequence;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

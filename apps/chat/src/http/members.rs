@@ -10,13 +10,18 @@ use super::extract::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
-use outvote_crypto::{Check, Verifier};
 use outvote_node::schema::{fixed_bytes, hexadecimal, object, text, up_to};
 use outvote_node::{ApiError, Learner, MembershipChangeRequest, NodeHandle, Route};
-use outvote_types::{Digest, Domain, Kind, Member, PublicKey, ReplicaId, Signature};
+use outvote_sdk::committee::{Member, ReplicaId};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::Domain;
+use outvote_sdk::unstable::statements::Topic;
+use outvote_sdk::{Digest, PublicKey};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+const TOPIC: Topic = Topic::named("outvote owner's wish");
 
 /// The maximum difference between a request's timestamp and this replica's clock.
 const CLOCK_SKEW_MAX: Duration = Duration::from_secs(300);
@@ -76,16 +81,9 @@ pub(crate) async fn request_change(
     // recovery codes.
     let (device, _) = reader_of(&handle, bytes(&signed.question)?).await?;
     let time = signed.time_us.to_le_bytes();
-    let parts: [&[u8]; 5] =
-        [b"outvote owner's wish", &machine.0, &committee.config_digest().0, &time, signed.wish.as_bytes()];
-    let description =
-        Domain::clients(&committee.cluster_id()).signing_bytes(Kind::Question, &Digest::of_parts(&parts));
-    let check = Check {
-        key: device,
-        bytes: description,
-        signature: Signature(fixed("signature", &signed.signature)?),
-    };
-    if !Verifier::default().verify_one(&check) {
+    let content = [&machine.0[..], &committee.config_digest().0, &time, signed.wish.as_bytes()].concat();
+    let signature = Signature(fixed("signature", &signed.signature)?);
+    if !TOPIC.verify(device, &Domain::clients(&committee.cluster_id()), &content, signature) {
         return Err(refusal(
             "bad-signature",
             "the request is not signed for this replica and its current committee",

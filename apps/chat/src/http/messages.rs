@@ -7,7 +7,7 @@ use outvote_chat_core::view::{Item, Timeline};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, Content, EntryView, MessageView, Nick, edited_entries};
 use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, text};
 use outvote_node::{ApiError, NodeHandle};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use serde::Serialize;
 use serde_json::Value;
 

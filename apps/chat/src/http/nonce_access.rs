@@ -10,7 +10,7 @@ use axum::http::request::Parts;
 use outvote_chat_core::ChatQuestion;
 use outvote_chat_core::writers::is_writer;
 use outvote_node::{ApiError, NodeHandle, Route, schema};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use serde::Deserialize;
 
 const QUERY_DOC: &str = "a `Rules` query signed by this key, or a signed `Room` query for a room in which \

@@ -7,7 +7,7 @@ use axum::response::{AppendHeaders, IntoResponse, Response};
 use include_dir::{Dir, include_dir};
 use outvote_gateway::file_headers::{CODINGS, is_accepted, is_known, with_charset};
 use outvote_node::{ApiError, Route, no_such_route};
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 use std::collections::BTreeMap;
 use std::sync::{LazyLock, OnceLock};
 

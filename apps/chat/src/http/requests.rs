@@ -5,11 +5,12 @@ use super::extract::Json;
 use super::gateway::Gateway;
 use axum::extract::State;
 use outvote_chat_core::{ChatAnswer, ChatError, ChatOperation};
-use outvote_client::Outcome;
 use outvote_gateway::submission::{RECEIPT_TIMEOUT, Submission, receipt_of, receipt_schema};
 use outvote_node::schema::{count, list, maybe, object, one_of, open_object, text};
 use outvote_node::{ApiError, Route};
-use outvote_types::{Answer, Request};
+use outvote_sdk::Answer;
+use outvote_sdk::client::untyped::Outcome;
+use outvote_sdk::protocol::Request;
 use serde_json::{Value, json};
 use std::time::Duration;
 

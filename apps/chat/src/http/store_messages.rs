@@ -10,7 +10,7 @@ use crate::unconfirmed::Unconfirmed;
 use futures_util::StreamExt as _;
 use futures_util::stream::poll_fn;
 use outvote_chat_core::StoreMessage;
-use outvote_types::decode;
+use outvote_sdk::protocol::decode;
 use serde_json::{Value, json};
 use std::sync::Arc;
 

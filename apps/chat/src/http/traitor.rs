@@ -7,13 +7,14 @@ use crate::demo_replacement;
 use axum::extract::State;
 use axum::http::StatusCode;
 use futures_util::future::join_all;
-use outvote_client::{Client, ClientError};
 use outvote_node::schema::{behaviour, flag, object, up_to};
 use outvote_node::status::ReplicaStatus;
 use outvote_node::{
     ApiError, LiarRefusal, NodeHandle, Route, demo_directory, liar_refusal, lock_liar_changes,
 };
-use outvote_types::{PublicKey, ReplicaId};
+use outvote_sdk::client::ClientError;
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::{Client, PublicKey};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

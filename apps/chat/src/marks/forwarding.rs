@@ -2,7 +2,8 @@
 
 use super::service::Marks;
 use crate::forwarded::to_each_peer;
-use outvote_types::{Blob, ReplicaId};
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::Blob;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 

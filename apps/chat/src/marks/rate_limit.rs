@@ -1,6 +1,6 @@
 //! U30: limits the new marks of each user, and of each group of users who share their quotas.
 
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 

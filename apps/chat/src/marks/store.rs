@@ -2,7 +2,9 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_chat_core::Mark;
-use outvote_types::{Digest, PublicKey, Signature, decode, encode};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::{decode, encode};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -116,7 +118,7 @@ impl Store {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use outvote_types::WallTime;
+    use outvote_sdk::protocol::WallTime;
 
     fn record(user: u8, room: &str, time: u64) -> Arc<Record> {
         let key = PublicKey([user; 32]);

@@ -1,6 +1,6 @@
 //! The new messages whose recipients have not been looked up yet.
 
-use outvote_types::{Sequence, WallTime};
+use outvote_sdk::protocol::{Sequence, WallTime};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Instant;
 

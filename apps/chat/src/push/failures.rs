@@ -2,7 +2,7 @@
 
 use super::schedule::Outcome;
 use outvote_node::status::{PushFailure, PushStatus};
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 

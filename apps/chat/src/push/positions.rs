@@ -4,7 +4,8 @@
 //! position after the last executed block. Positions are local, so devices name such a message by
 //! the index of its withdrawal.
 
-use outvote_types::{PublicKey, Sequence};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::Sequence;
 use std::collections::{BTreeMap, VecDeque};
 
 const POSITIONS_PER_BLOCK: u64 = 1 << 16;

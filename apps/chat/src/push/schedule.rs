@@ -4,7 +4,8 @@
 //! one more push.
 
 use super::PushConfig;
-use outvote_types::{Digest, PublicKey, Sequence};
+use outvote_sdk::protocol::Sequence;
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 

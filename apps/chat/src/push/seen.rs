@@ -6,11 +6,14 @@
 //! new block.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_chat_core::VERIFIER;
-use outvote_crypto::{Check, Sign, Verify as _};
-use outvote_types::{Digest, Domain, Kind, PublicKey, Sequence, Signature, decode, encode};
+use outvote_sdk::PublicKey;
+use outvote_sdk::keys::{Sign, Signature};
+use outvote_sdk::protocol::{Domain, Sequence, decode, encode};
+use outvote_sdk::unstable::statements::Topic;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+
+const TOPIC: Topic = Topic::named("outvote seen");
 
 /// The period over which acknowledgements are counted.
 const WINDOW: Duration = Duration::from_secs(10);
@@ -37,21 +40,14 @@ impl Seen {
 
     /// Returns the acknowledgement followed by its signature.
     pub fn sign(&self, signer: &impl Sign, clients: &Domain) -> Vec<u8> {
-        encode(&(self, signer.sign(&self.signing_bytes(clients))))
+        encode(&(self, TOPIC.sign(signer, clients, &encode(self))))
     }
 
     /// Decodes a signed acknowledgement. Returns `None` unless its device signed it.
     #[must_use]
     pub fn verify(signed: &[u8], clients: &Domain) -> Option<Self> {
         let (seen, signature): (Self, Signature) = decode(signed).ok()?;
-        let check = Check { key: seen.device, bytes: seen.signing_bytes(clients), signature };
-        (VERIFIER.is_usable_key(&seen.device) && VERIFIER.verify_one(&check)).then_some(seen)
-    }
-
-    /// The hashed bytes of a signed query begin with the signer's key instead of this prefix, so
-    /// neither signature is valid for the other.
-    fn signing_bytes(&self, clients: &Domain) -> [u8; 65] {
-        clients.signing_bytes(Kind::Question, &Digest::of_prefixed(b"outvote seen", self))
+        TOPIC.verify(seen.device, clients, &encode(&seen), signature).then_some(seen)
     }
 }
 

@@ -4,7 +4,8 @@ use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair};
 use data_encoding::BASE64URL_NOPAD;
 use outvote_chat_core::PushSubscription;
-use outvote_types::{Digest, WallTime};
+use outvote_sdk::Digest;
+use outvote_sdk::protocol::WallTime;
 use serde_json::json;
 use std::collections::BTreeMap;
 

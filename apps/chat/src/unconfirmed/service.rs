@@ -7,11 +7,14 @@ use crate::wall_clock::wall;
 use futures_util::FutureExt;
 use outvote_chat_core::readers::may_read;
 use outvote_chat_core::writers::{account_of, is_writer};
-use outvote_client::Outcome;
 use outvote_gateway::gateway::Gateway;
 use outvote_node::ReplicaFile;
 use outvote_node::{ApiError, ExecutedBlocks, NodeHandle};
-use outvote_types::{Blob, PublicKey, ReplicaId, Request, decode, encode, nested};
+use outvote_sdk::PublicKey;
+use outvote_sdk::client::untyped::Outcome;
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::{Blob, Request, decode, encode};
+use outvote_sdk::unstable::requests::is_nested;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -118,7 +121,7 @@ impl Unconfirmed {
 
     /// U7: checks a request, and returns once it is on disk.
     pub(crate) async fn admit(&self, request: Request) -> Result<(), Refusal> {
-        if request.body.operations.len() != 1 || nested::is_nested(&request) {
+        if request.body.operations.len() != 1 || is_nested(&request) {
             let hint = "sign each operation as a request of its own, in the flat form";
             return Err(Refusal::Invalid(ApiError::bad_input("the request must have one operation", hint)));
         }

@@ -2,7 +2,8 @@
 
 use super::subject::Subject;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, Nonce, PublicKey, Request, decode, encode};
+use outvote_sdk::protocol::{Nonce, Request, decode, encode};
+use outvote_sdk::{Digest, PublicKey};
 use outvote_util::fs;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

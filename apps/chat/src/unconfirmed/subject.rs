@@ -1,7 +1,8 @@
 //! Decides what a stored request means to the members of a room.
 
 use outvote_chat_core::{ChatOperation, Restriction, is_withdrawable, is_withdrawal, withdrawal_index};
-use outvote_types::{PublicKey, Request};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::Request;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Subject {

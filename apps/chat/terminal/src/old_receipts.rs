@@ -1,10 +1,10 @@
 //! Fetches the receipts of stored messages, whose blocks the replicas may have forgotten.
 
 use outvote::Receipt;
+use outvote::protocol::Sequence;
 use outvote_chat_client::Error;
 use outvote_chat_client::rooms::StoredReceipt;
 use outvote_chat_client::session::Reader;
-use outvote_types::Sequence;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -4,7 +4,7 @@ use crate::error::CommandError;
 use outvote::client::untyped::Outcome;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens, PollTag};
-use outvote_crypto::shell::shell_word;
+use outvote_util::shell::shell_word;
 
 /// How many characters of a message are quoted to identify it.
 const QUOTED_CHARACTERS: usize = 40;

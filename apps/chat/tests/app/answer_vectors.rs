@@ -6,9 +6,10 @@ use crate::served::{create, post, register};
 use crate::signed_answers::{entries, path};
 use crate::views::kept;
 use outvote_chat::{Access, ChatAnswer, ChatError, ChatOperation, ChatQuestion, Opens, ReadMark};
-use outvote_client::{SignedResponse, SignedStatement};
-use outvote_crypto::KeyPair;
-use outvote_types::{Answer, BoundedVec, Committee, StatusStatement, WallTime, decode};
+use outvote_sdk::committee::Committee;
+use outvote_sdk::proofs::{SignedResponse, SignedStatement, StatusStatement};
+use outvote_sdk::protocol::{BoundedVec, WallTime, decode};
+use outvote_sdk::{Answer, KeyPair};
 use serde_json::{Value, json};
 
 fn says(answer: &Answer) -> Value {

@@ -3,7 +3,7 @@
 
 use crate::common::Town;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_types::{Answer, PublicKey};
+use outvote_sdk::{Answer, PublicKey};
 use proptest::prelude::*;
 
 const ROOMS: [&str; 3] = ["a", "b", "a\u{1}"];

@@ -5,7 +5,7 @@ use crate::served::{create, post, register};
 use outvote::membership::{Learner, MembershipChangeRequest};
 use outvote::replica::status::Standing;
 use outvote_chat::{Access, NEWEST_RULES};
-use outvote_types::ReplicaId;
+use outvote_sdk::committee::ReplicaId;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

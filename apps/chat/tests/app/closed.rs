@@ -4,9 +4,8 @@ use crate::cluster::{Cluster, Person, submission};
 use crate::rules::subscriptions::{ENDPOINT, example, set_push};
 use crate::served::{create, post, proven, register};
 use outvote_chat::{Access, ChatOperation, ChatQuestion, Content, Invitation, NEWEST_RULES};
-use outvote_client::Client;
-use outvote_crypto::KeyPair;
-use outvote_types::{BoundedVec, Digest, Sequence, WallTime};
+use outvote_sdk::protocol::{BoundedVec, Sequence, WallTime};
+use outvote_sdk::{Client, Digest, KeyPair};
 use serde_json::json;
 
 /// All entries of a room.

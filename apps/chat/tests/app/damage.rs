@@ -3,8 +3,9 @@
 
 use crate::common::{ADA, BOB, EVE};
 use outvote_chat::{Access, Chat, ChatAnswer, ChatError, ChatOperation, ChatQuestion};
-use outvote_ledger::{Answer, Application, Context, Logic, Sandbox, StateReader, StateWriter};
-use outvote_types::{PublicKey, decode, encode};
+use outvote_sdk::application::{Logic, Sandbox};
+use outvote_sdk::protocol::{decode, encode};
+use outvote_sdk::{Answer, Application, Context, PublicKey, StateReader, StateWriter};
 
 type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 

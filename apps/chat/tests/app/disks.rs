@@ -2,8 +2,8 @@
 
 use crate::cluster::{Cluster, PATIENCE, Person, submission};
 use outvote_chat::ChatOperation;
+use outvote_sdk::committee::ReplicaId;
 use outvote_testkit::until_async;
-use outvote_types::ReplicaId;
 
 const MIB: u64 = 1 << 20;
 const HISTORY: &str = "/api/v1/rooms/lobby/messages";

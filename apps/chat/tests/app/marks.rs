@@ -5,7 +5,8 @@ use crate::rules::profiles::sharing;
 use crate::served::{create, register};
 use crate::unconfirmed::own_rooms;
 use outvote_chat::{Access, ChatOperation, Mark};
-use outvote_types::{Domain, ReplicaId, WallTime};
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::{Domain, WallTime};
 use serde_json::json;
 
 pub(crate) fn mark(person: &Person, room: &str, next: u64) -> Mark {

@@ -4,7 +4,7 @@ use crate::common::hex;
 use crate::views::{entry, kept};
 use outvote_chat::view::{Item, Link, MessageId, Stamp, Timeline, conversation_order};
 use outvote_chat::{Content, EntryView};
-use outvote_types::WallTime;
+use outvote_sdk::protocol::WallTime;
 use proptest::prelude::*;
 use serde_json::json;
 

@@ -10,7 +10,8 @@ use outvote_chat::{
     Change, ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, Mark, PollChoice, PollContent,
     PollError, ProfileView, Vote, poll_digest,
 };
-use outvote_types::{Blob, Digest, Domain, WallTime, encode};
+use outvote_sdk::Digest;
+use outvote_sdk::protocol::{Blob, Domain, WallTime, encode};
 use serde_json::json;
 
 const DEADLINE_US: u64 = 4_000_000_000_000;

@@ -3,7 +3,7 @@
 use outvote_chat::devices::DeviceRefusal;
 use outvote_chat::sealed::SealRefusal;
 use outvote_chat::{InvitationState, Refusal, explain_rejection};
-use outvote_types::WallTime;
+use outvote_sdk::protocol::WallTime;
 
 /// A rejection, and its wording in Rust programs. The web app's tests read the same file.
 #[derive(serde::Deserialize)]

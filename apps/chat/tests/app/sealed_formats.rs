@@ -7,8 +7,7 @@ use outvote_chat::sealed::{
     MAX_SHARED_KEYS, MessageSecret, Note, Pin, PinSet, RoomKey, TitleEntry, primitives, share,
 };
 use outvote_chat::{Attachment, Content, Invitation, MAX_CONTENT_BYTES, MAX_FILE_BYTES, Reported, Title};
-use outvote_crypto::KeyPair;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use serde_json::{Value, json};
 
 const ROTATION: Digest = Digest([7; 32]);

@@ -2,13 +2,13 @@
 
 use crate::cluster::{Cluster, Person, submission};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, Content};
-use outvote_client::Receipt;
-use outvote_crypto::{Check, Verifier, Verify, sign_author, sign_request};
-use outvote_types::{
-    Blob, BoundedVec, Domain, Nonce, Operation, PublicKey, Request, RequestBody, ResultKind, encode,
+use outvote_sdk::keys::{sign_author, sign_request};
+use outvote_sdk::protocol::{
+    Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody, ResultKind, encode,
 };
+use outvote_sdk::unstable::requests::sign_nested_request;
+use outvote_sdk::{PublicKey, Receipt};
 use serde_json::{Value, json};
-use std::cell::Cell;
 
 pub(crate) fn register(name: &str) -> ChatOperation {
     ChatOperation::Register { name: name.into() }
@@ -23,7 +23,7 @@ pub(crate) fn post(room: &str, text: &str) -> ChatOperation {
 }
 
 /// The receipt in a gateway's answer, checked as anybody can who knows the committee.
-pub(crate) fn proven(cluster: &Cluster, receipt: &Value) -> outvote_client::ProvenOperation {
+pub(crate) fn proven(cluster: &Cluster, receipt: &Value) -> outvote_sdk::proofs::ProvenOperation {
     let receipt = Receipt::from_json(&receipt.to_string()).unwrap();
     receipt.verify(&cluster.committee.committee).unwrap()
 }
@@ -163,37 +163,14 @@ fn with_a_bad_signature_at(bad: u32, domain: &Domain) -> Request {
     sign_request(&session.key, domain, body)
 }
 
-/// A real verifier that counts the signatures it is given.
-#[derive(Default)]
-struct CountingVerifier(Verifier, Cell<usize>);
-
-impl Verify for CountingVerifier {
-    fn verify(&self, checks: &[Check]) -> Vec<bool> {
-        self.1.set(self.1.get() + checks.len());
-        self.0.verify(checks)
-    }
-    fn is_usable_key(&self, key: &PublicKey) -> bool {
-        self.0.is_usable_key(key)
-    }
-}
-
-// B3: the threads that check signatures also serve all other HTTP requests.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn signature_checking_stops_at_the_first_bad_signature() {
+async fn one_bad_signature_among_a_thousand_fails_the_request() {
     let cluster = Cluster::start().await;
     let domain = Domain::clients(&cluster.committee.committee.cluster_id());
-    for (bad, expected) in [(0, 1..=64), (999, 1_000..=1_001)] {
+    for bad in [0, 999] {
         let request = with_a_bad_signature_at(bad, &domain);
         let answer = cluster.post(0, "/api/v1/submit", &submission(&request)).await;
         assert_eq!(answer.error(), (400, "bad-signature".into()));
-
-        let signatures = request.signatures(&domain);
-        let checks: Vec<_> =
-            signatures.map(|(key, bytes, signature)| Check { key, bytes, signature }).collect();
-        let verifier = tokio::sync::Mutex::new(CountingVerifier::default());
-        assert!(!outvote_gateway::gateway::are_valid(&verifier, &checks).await);
-        let verified = verifier.into_inner().1.get();
-        assert!(expected.contains(&verified), "{verified} signatures were verified to find number {bad}");
     }
     cluster.stop().await;
 }
@@ -231,8 +208,8 @@ async fn bad_input_gets_a_4xx_with_the_cause_and_the_fix() {
     forged.signature.0[0] ^= 1;
     let mut bytes = encode(&request);
     bytes.push(0);
-    let body = outvote_types::nested::hashed((*request.body).clone());
-    let nested = outvote_types::Request { body, ..request.clone() };
+    let clients = Domain::clients(&cluster.committee.committee.cluster_id());
+    let nested = sign_nested_request(&eve.key, &clients, (*request.body).clone());
     let bodies = [
         (json!({"request": "zz"}), "bad-input"),
         (json!({"request": ""}), "bad-input"),

@@ -2,14 +2,16 @@
 //! replicas.
 
 use crate::cluster::{Cluster, Person, Response};
+use crate::common::{Kind, signing_bytes};
 use crate::served::{create, post, register};
 use outvote_chat::{Access, ChatAnswer, ChatError, ChatQuestion, Content};
-use outvote_client::{QueryResponse, SignedResponse, SignedResponseError, SignedStatement};
-use outvote_crypto::{Check, Keyring, Verifier, check_outcome};
-use outvote_types::{
-    Answer, BoundedVec, Challenge, Committee, Digest, Domain, Kind, PublicKey, ReplicaId, ResponseStatement,
-    Sequence, Signature, Signed, StatusStatement,
-};
+use outvote_sdk::client::untyped::QueryResponse;
+use outvote_sdk::committee::{Committee, ReplicaId};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::proofs::{Challenge, SignedResponse, SignedResponseError, SignedStatement, StatusStatement};
+use outvote_sdk::protocol::{BoundedVec, Domain, Sequence};
+use outvote_sdk::unstable::statements::is_signed;
+use outvote_sdk::{Answer, Digest, PublicKey};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -232,9 +234,9 @@ async fn a_replica_that_corrupts_responses_signs_alone_and_the_others_relay_the_
     let own = lie.signatures.iter().find(|signature| signature.replica == 3).unwrap();
     let sequence = Sequence(own.sequence);
     let answer = Digest::of(&lie.answer.0);
-    let body = ResponseStatement { question: Digest::of(&query), sequence, answer, replica: ReplicaId(3) };
-    let outcome = Signed { body, signature: Signature(own.signature.0) };
-    assert!(check_outcome(&Verifier::default(), &Keyring::new(committee.clone()), &outcome));
+    let body = Digest::of_canonical(&(Digest::of(&query), sequence, answer, ReplicaId(3)));
+    let bytes = signing_bytes(&committee.domain(), Kind::Response, &body);
+    assert!(is_signed(committee.members[3].consensus_key, bytes, Signature(own.signature.0)));
     for id in 0..3 {
         let truth = proven(&cluster, id, &query, &block).await;
         assert_eq!(texts(&truth.answer), ["hello"]);
@@ -254,10 +256,10 @@ fn attested(committee: &Committee, response: &Response) -> Vec<Value> {
         let [key, text, signature] = ["key", "text", "signature"].map(|name| one[name].as_str().unwrap());
         let key = PublicKey::from_hex(key).unwrap();
         let body = Digest::of(format!("outvote/attestation{text}").as_bytes());
-        let bytes = Domain::clients(&committee.cluster_id()).signing_bytes(Kind::Approval, &body);
+        let bytes = signing_bytes(&Domain::clients(&committee.cluster_id()), Kind::Approval, &body);
         let signature = Signature(hex::decode(signature).unwrap().try_into().unwrap());
         assert!(committee.members.iter().any(|member| member.consensus_key == key));
-        assert!(Verifier::default().verify_one(&Check { key, bytes, signature }));
+        assert!(is_signed(key, bytes, signature));
         serde_json::from_str(text).unwrap()
     };
     response.json()["attestations"].as_array().into_iter().flatten().map(facts).collect()

@@ -3,7 +3,7 @@
 use outvote_chat::composed;
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::view::{People, skeleton};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use proptest::prelude::*;
 
 #[test]

@@ -3,7 +3,10 @@
 use crate::cluster::{Cluster, Person, Response, submission};
 use crate::served::{create, register};
 use outvote_chat::{Access, ChatOperation, ChatQuestion, Content};
-use outvote_types::{Blob, BoundedVec, Digest, ReplicaId, Request, Signature};
+use outvote_sdk::Digest;
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::{Blob, BoundedVec, Request};
 use serde_json::{Value, json};
 
 /// Returns a user's signed query for their rooms.

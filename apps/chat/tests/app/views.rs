@@ -5,6 +5,7 @@
 //! `OUTVOTE_WRITE_VECTORS=1 cargo test --workspace --test app vectors -- --include-ignored`.
 //! Review the diff before committing it.
 
+use crate::common::domain_bytes;
 use crate::common::hex;
 use crate::rules::town::{committee, person};
 use outvote_chat::view::{DeliveryStatus, Item, Outbox, Timeline};
@@ -12,8 +13,9 @@ use outvote_chat::{
     Attachment, Change, ChatOperation, ChatQuestion, Content, EntryView, ReadMark, Restriction, Role,
     direct_name,
 };
-use outvote_ledger::Members;
-use outvote_types::{Blob, BoundedVec, Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
+use outvote_sdk::unstable::statements::Members;
+use outvote_sdk::{Digest, PublicKey};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -248,7 +250,7 @@ pub(crate) fn kept(name: &str, made: &Value) -> Value {
 #[test]
 fn a_voice_message_shows_its_duration_and_never_its_key() {
     let mut voice = outvote_chat::BlobAttachment::new(
-        outvote_types::BlobId::MIN,
+        outvote_sdk::blobs::BlobId::MIN,
         900,
         "voice.m4a".into(),
         "audio/mp4".into(),
@@ -349,7 +351,7 @@ fn the_encoding_matches_the_test_vectors() {
         "signed_question": {
             "seed": "01".repeat(32),
             "reader": ada.public_key().to_hex(),
-            "client_domain": hex(&clients.signing_bytes(outvote_types::Kind::Question, &Digest::ZERO)[..32]),
+            "client_domain": hex(&domain_bytes(&clients)),
             "asked": asked.0,
             "question": hex(&queries[2].encode()),
             "signing_bytes": hex(&ChatQuestion::signing_bytes(&clients, &ada.public_key(), asked, &queries[2].encode())),

@@ -7,8 +7,8 @@ use crate::home_dir::{HomeDir, JOINED_HOME};
 use crate::output::{Output, note};
 use clap::Args;
 use outvote_chat_terminal::{Chat, set_up_dir};
-use outvote_crypto::shell::shell_word;
 use outvote_operator::overlay::RelayOptions;
+use outvote_util::shell::shell_word;
 use serde_json::json;
 use std::path::PathBuf;
 

@@ -2,8 +2,8 @@
 
 use outvote_client::{ClientError, OutboxError};
 use outvote_crypto::KeyFileError;
-use outvote_crypto::shell::shell_word;
 use outvote_text::MAX_NAME_BYTES;
+use outvote_util::shell::shell_word;
 use std::io;
 use std::path::PathBuf;
 

@@ -6,7 +6,6 @@ use outvote_types::Instant;
 const PATIENCE_US: u64 = 3_000_000;
 
 /// The explanation for a client that keeps getting "busy".
-#[doc(hidden)]
 pub const BUSY_REASON: &str = "the replicas are running, but tell this key to wait. They are overloaded, their \
     disks are nearly full, or too many requests were rejected from this user or, if the key is new, from all \
     new keys together (try again later)";

@@ -7,7 +7,6 @@ use outvote_types::{Blob, ReplicaId, ToClient, ToReplica, decode, encode};
 /// Sends the messages one after another, and returns the replica's unverified responses in JSON.
 /// Returns `None` if the replica cannot be reached or takes no such messages. It then closes the
 /// connection, which is therefore not the client's usual one. The caller sets the timeout.
-#[doc(hidden)]
 pub async fn send_route_messages(
     client: &Client,
     replica: ReplicaId,

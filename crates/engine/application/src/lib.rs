@@ -7,7 +7,6 @@
 //! ledger.
 
 pub mod host;
-#[doc(hidden)]
 pub mod rules;
 #[doc(hidden)]
 pub mod schema;

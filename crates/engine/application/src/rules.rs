@@ -1,4 +1,4 @@
-//! The switch to a newer rules version, which the chat (G2) and typed applications (E17) share.
+//! The switch to a newer rules version, for applications on bytes (G2) and typed ones (E17).
 
 use crate::{Members, StateReader};
 use outvote_types::injected_bugs::{self, Bug};

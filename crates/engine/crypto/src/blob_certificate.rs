@@ -34,36 +34,11 @@ impl BlobCertificate {
     /// ascending order of replica ID, and all of them must be valid.
     #[must_use]
     pub fn verify(&self, id: BlobId, committee: &Committee) -> bool {
-        self.defect(id, committee).is_none()
+        committee.quorum().is_ok_and(|quorum| self.0.len() >= quorum.quorum())
+            // Strictly ascending IDs ensure that no replica is counted twice.
+            && self.0.is_sorted_by(|approval, next| approval.body.replica < next.body.replica)
+            && self.0.iter().all(|approval| is_blob_approval(approval, id, committee))
     }
-
-    /// Returns the first reason why [`verify`](Self::verify) fails, or `None` if it succeeds.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn defect(&self, id: BlobId, committee: &Committee) -> Option<BlobCertificateDefect> {
-        if !committee.quorum().is_ok_and(|quorum| self.0.len() >= quorum.quorum()) {
-            return Some(BlobCertificateDefect::NoQuorum);
-        }
-        // Strictly ascending IDs ensure that no replica is counted twice.
-        if !self.0.is_sorted_by(|approval, next| approval.body.replica < next.body.replica) {
-            return Some(BlobCertificateDefect::NotAscending);
-        }
-        let are_valid = self.0.iter().all(|approval| is_blob_approval(approval, id, committee));
-        (!are_valid).then_some(BlobCertificateDefect::InvalidApproval)
-    }
-}
-
-/// A reason why a [`BlobCertificate`] is invalid.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum BlobCertificateDefect {
-    /// The approvals are fewer than a quorum.
-    NoQuorum,
-    /// A replica appears twice or out of order.
-    NotAscending,
-    /// An approval is forged, or is for another blob or committee.
-    InvalidApproval,
 }
 
 /// Returns true if a member of `committee` signed `approval` for the blob `id`.

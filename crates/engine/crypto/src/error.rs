@@ -1,7 +1,7 @@
 //! Errors for key files and committees. Each message says what failed, where, and how to fix it.
 
-use crate::shell::shell_word;
 use outvote_types::{QuorumError, ReplicaId};
+use outvote_util::shell::shell_word;
 use std::path::PathBuf;
 
 /// An error while reading or writing a key file.

@@ -13,8 +13,6 @@ pub mod key_file;
 pub mod key_rules;
 #[doc(hidden)]
 pub mod sha256;
-#[doc(hidden)]
-pub mod shell;
 pub mod verify;
 
 pub mod scheme;
@@ -31,7 +29,7 @@ pub mod lineage;
 pub mod requests;
 pub mod sign;
 
-pub use blob_certificate::{BlobCertificate, BlobCertificateDefect, is_blob_approval};
+pub use blob_certificate::{BlobCertificate, is_blob_approval};
 pub use caller::{check_delegation, sign_caller_query};
 pub use checker::{CheckedMessage, Checker, PendingBatches, PendingMessage, Rejected};
 pub use client_checks::{

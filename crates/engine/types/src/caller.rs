@@ -16,6 +16,9 @@ use borsh::{BorshDeserialize, BorshSerialize};
 const MARK: &[u8] = b"outvote-caller/1";
 /// Separates the signature of an introduction from all other signatures.
 const INTRODUCTION_TAG: &[u8] = b"outvote-introduction/1";
+/// The protocol's own beginnings of the bytes that are hashed for [`Kind::Question`]. Applications
+/// sign their statements with the same kind, and must stay clear of these.
+pub const RESERVED_PREFIXES: [&[u8]; 2] = [MARK, INTRODUCTION_TAG];
 /// The longest time for which a delegation may be valid, in microseconds.
 pub const MAX_DELEGATION_US: u64 = 600_000_000;
 

@@ -102,7 +102,7 @@ pub enum Kind {
     Outcome = 14,
     /// A replica's approval of a statement defined by the application.
     Approval = 15,
-    /// A query to the application, signed by a user.
+    /// A user's signed query, or another statement that the application defines.
     Question = 16,
     /// A replica's approval of a membership change.
     ChangeApproval = 17,

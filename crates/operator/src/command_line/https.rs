@@ -6,9 +6,9 @@ use crate::overlay::Endpoint;
 use crate::service::system_install_command;
 use clap::Args;
 use outvote::{Node, NodeDir};
-use outvote_crypto::shell::shell_word;
 use outvote_https::{Error, Server};
 use outvote_node::{HttpsConfig, HttpsHost, Settings};
+use outvote_util::shell::shell_word;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 

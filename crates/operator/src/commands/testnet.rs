@@ -9,7 +9,7 @@ use crate::mode_option::ModeOption;
 use crate::parameters::Agreed;
 use crate::snapshot_source::SnapshotSource;
 use clap::Args;
-use outvote_crypto::shell::shell_word;
+use outvote_util::shell::shell_word;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::path::PathBuf;

@@ -8,7 +8,7 @@ use outvote::client::{ClientError, OutboxError};
 use outvote::load_committee;
 use outvote::setup::SetupError;
 use outvote_client_dir::Error;
-use outvote_crypto::shell::shell_word;
+use outvote_util::shell::shell_word;
 use std::fmt::Display;
 
 /// The exit code for wrong usage or configuration.

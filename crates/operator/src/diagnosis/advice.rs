@@ -5,8 +5,8 @@ use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::membership::is_offline;
 use crate::overlay::key_in_address;
 use outvote::{CommitteeFile, NodeDir};
-use outvote_crypto::shell::shell_word;
 use outvote_types::Mode;
+use outvote_util::shell::shell_word;
 use std::path::{Path, PathBuf};
 
 /// Returns true if a process runs in this replica directory, or `None` if this user cannot tell.

@@ -2,7 +2,7 @@
 
 use crate::common::failure::Failure;
 use crate::common::output::confirm;
-use outvote_crypto::shell::shell_word;
+use outvote_util::shell::shell_word;
 
 /// The value of `--relays` that stands for the public relays.
 pub(crate) const PUBLIC: &str = "public";

@@ -3,8 +3,8 @@
 use super::{Installed, MARKER, Manager, Scope, Service, delete, escape_xml, run, user_home};
 use crate::common::failure::{Failure, USAGE};
 use crate::common::program_name;
-use outvote_crypto::shell::shell_word;
 use outvote_util::os;
+use outvote_util::shell::shell_word;
 use std::path::{Path, PathBuf};
 use std::thread::sleep;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use super::{Installed, MARKER, Manager, Scope, Service, delete, run, user_home};
 use crate::common::failure::{Failure, USAGE};
 use crate::common::program_name;
-use outvote_crypto::shell::shell_word;
+use outvote_util::shell::shell_word;
 use std::path::{Path, PathBuf};
 
 /// The unit that waits for a time server without any limit. Earlier releases enabled it.

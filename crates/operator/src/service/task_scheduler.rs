@@ -4,7 +4,7 @@
 use super::{Installed, MARKER, Manager, Scope, Service, delete, escape_xml, run, supervisor, user_home};
 use crate::common::failure::Failure;
 use crate::common::{files, program_name};
-use outvote_crypto::shell::shell_word;
+use outvote_util::shell::shell_word;
 use std::path::{Path, PathBuf};
 
 pub(super) struct TaskScheduler;

@@ -1,8 +1,9 @@
 //! General-purpose utilities, which know nothing about Outvote's messages: resource limits
-//! ([`bounds`]), file primitives ([`fs`]), the differences between operating systems ([`os`]) and
-//! wording ([`words`]). This crate is internal to Outvote.
+//! ([`bounds`]), file primitives ([`fs`]), the differences between operating systems ([`os`]),
+//! quoting ([`shell`]) and wording ([`words`]). This crate is internal to Outvote.
 
 pub mod bounds;
 pub mod fs;
 pub mod os;
+pub mod shell;
 pub mod words;

@@ -3,8 +3,8 @@
 use crate::error::Error;
 use crate::session::ChatSession;
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
-use outvote_client::Watch;
-use outvote_types::BoundedVec;
+use outvote_sdk::client::untyped::Watch;
+use outvote_sdk::protocol::BoundedVec;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};

@@ -13,7 +13,7 @@ use outvote_chat_core::view::{Item, MessageItem, Timeline};
 use outvote_chat_core::{EntryView, MAX_PAGE, PollContent, RoomSummary, Vote};
 use outvote_client_dir::identities::EVENTS;
 use outvote_client_dir::moves::last_shared_block;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::sync::Arc;

@@ -9,7 +9,7 @@ use crate::session::ChatSession;
 use outvote_chat_core::devices::{Chain, RecoveryCode};
 use outvote_client_dir::files;
 use outvote_client_dir::identities::{RECOVERABLE, RECOVERY_CODE};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use outvote_util::os::Lock;
 use std::fs;
 use std::io::ErrorKind;

@@ -9,7 +9,8 @@ use outvote_chat_core::devices::{
     Proposal,
 };
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::WallTime;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 

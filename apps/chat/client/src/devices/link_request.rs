@@ -12,8 +12,7 @@ use outvote_chat_core::devices::{
 };
 use outvote_chat_core::terminal::escape_name;
 use outvote_client_dir::clock::now_us;
-use outvote_crypto::KeyPair;
-use outvote_types::PublicKey;
+use outvote_sdk::{KeyPair, PublicKey};
 use tokio::time::{sleep, timeout};
 
 const UNPROVEN: &str = "cannot verify that this code comes from your other device, so nothing was linked. Too many \

@@ -8,8 +8,7 @@ use outvote_chat_core::devices::DeviceEntry;
 use outvote_client_dir::clock::now_us;
 use outvote_client_dir::files;
 use outvote_client_dir::identities::Identities;
-use outvote_crypto::KeyPair;
-use outvote_types::PublicKey;
+use outvote_sdk::{KeyPair, PublicKey};
 use outvote_util::os;
 use std::path::PathBuf;
 

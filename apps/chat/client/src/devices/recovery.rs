@@ -9,7 +9,7 @@ use crate::store::Hex;
 use outvote_chat_core::devices::{
     Chain, CodeOwner, DeviceEntry, DeviceRecord, DeviceRefusal, MAX_DEVICES, RecoveryCode,
 };
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 impl DeviceState {
     /// Replaces the user's recovery codes with `code`. Call [`ChatSession::share_room_keys`] next.

@@ -4,7 +4,7 @@ use super::state::{DeviceState, device_limit, is_listed, next_list};
 use crate::error::Error;
 use crate::session::ChatSession;
 use outvote_chat_core::devices::{Chain, DeviceRecord};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 impl DeviceState {
     /// Revokes these devices and recovery codes.

@@ -7,7 +7,7 @@ use crate::error::Error;
 use crate::session::{ChatSession, Sent};
 use outvote_chat_core::sealed::{EncryptionStatus, FROM_NOW_ON};
 use outvote_chat_core::{ChatAnswer, ChatOperation};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 impl Device {
     /// Admits a person and rotates the key at once, so that they find the title. With

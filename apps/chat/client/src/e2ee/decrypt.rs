@@ -10,7 +10,8 @@ use outvote_chat_core::sealed::{
 };
 use outvote_chat_core::view::targets_another_entry;
 use outvote_chat_core::{EntryView, FIRST_NOTE, PollTag, RoomSummary, Vote};
-use outvote_types::{Digest, PublicKey, Sequence, encode};
+use outvote_sdk::protocol::{Sequence, encode};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Placeholder content that clients do not display: a reaction without a target message.

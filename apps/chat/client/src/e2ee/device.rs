@@ -3,8 +3,7 @@
 use crate::error::Error;
 use crate::session::{ChatSession, Reader, no_identity};
 use crate::store::Keyring;
-use outvote_crypto::KeyPair;
-use outvote_types::PublicKey;
+use outvote_sdk::{KeyPair, PublicKey};
 use std::sync::Arc;
 
 /// This client as one of a user's devices, with its signing key and keyring.

@@ -8,7 +8,8 @@ use crate::store::Hex;
 use outvote_chat_core::devices::{Chain, DeviceChainError, MAX_PEOPLE_ASKED};
 use outvote_chat_core::sealed::Chains;
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
-use outvote_types::{BoundedVec, PublicKey};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::BoundedVec;
 use std::collections::BTreeSet;
 
 /// Returns true if `chain` has every device list of `known`, and no older encryption key.

@@ -16,7 +16,8 @@ use outvote_chat_core::{
     sealed,
 };
 use outvote_client_dir::clock::now_us;
-use outvote_types::{Blob, BoundedVec, Digest, Sequence, WallTime};
+use outvote_sdk::Digest;
+use outvote_sdk::protocol::{Blob, BoundedVec, Sequence, WallTime};
 
 /// How many key rotations are tried for one operation before backing off.
 const ROTATION_ATTEMPTS: usize = 4;

@@ -7,8 +7,7 @@ use crate::session::{ChatSession, Sent};
 use crate::store::Hex;
 use outvote_chat_core::sealed::{Lie, TitleEntry, VerificationError, guest_mark};
 use outvote_chat_core::{ChatOperation, Invitation, InvitationState, InvitationStatus, Title};
-use outvote_crypto::KeyPair;
-use outvote_types::Digest;
+use outvote_sdk::{Digest, KeyPair};
 use std::sync::Arc;
 
 /// How many times to try redeeming a link while the room's key keeps changing.

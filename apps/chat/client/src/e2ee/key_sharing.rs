@@ -11,7 +11,8 @@ use outvote_chat_core::sealed::{
 };
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_client_dir::clock::now_us;
-use outvote_types::{Blob, Digest, PublicKey, encode};
+use outvote_sdk::protocol::{Blob, encode};
+use outvote_sdk::{Digest, PublicKey};
 use std::ops::RangeInclusive;
 
 const SECOND_US: u64 = 1_000_000;

@@ -4,7 +4,7 @@ use super::device::Device;
 use crate::error::Error;
 use crate::store::KeyringDraft;
 use outvote_chat_core::sealed::{DecryptionKey, EncryptionStatus};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::sync::Arc;
 
 /// The number of rooms for each write. It limits the work that a crash or a conflict repeats.

@@ -9,7 +9,7 @@ use crate::store::{
 use outvote_chat_core::sealed::{KeyHistory, is_random_name};
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{Access, LOBBY, composed};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::collections::BTreeSet;
 
 /// H40: frees the name of a room that a successor has lost, if its founder has created it again as

@@ -13,7 +13,8 @@ use outvote_chat_core::sealed::{
 };
 use outvote_chat_core::{ChatAnswer, ChatQuestion, RoomName};
 use outvote_client_dir::clock::now_us;
-use outvote_types::{BoundedVec, PublicKey, Sequence};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{BoundedVec, Sequence};
 
 /// How many of the newest rotations are searched for a title.
 const TITLE_SEARCH_ROTATIONS: u64 = 8;

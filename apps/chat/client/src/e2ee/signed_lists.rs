@@ -7,7 +7,7 @@ use crate::notice::Notice;
 use crate::session::unexpected_response;
 use outvote_chat_core::devices::{Chain, DeviceList, ListsAfter};
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_types::BoundedVec;
+use outvote_sdk::protocol::BoundedVec;
 
 impl Device {
     /// Warns once about each such list, up to the newest verified one.

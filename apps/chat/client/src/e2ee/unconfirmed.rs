@@ -4,7 +4,7 @@ use super::device::Device;
 use super::encrypt::KeyState;
 use crate::error::Error;
 use outvote_chat_core::sealed::EncryptedMessage;
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 impl Device {
     /// U3: encrypts with the room's newest key. Returns `None` if the replicas would reject that

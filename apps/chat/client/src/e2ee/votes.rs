@@ -7,7 +7,7 @@ use super::device::Device;
 use crate::error::Error;
 use outvote_chat_core::EntryView;
 use outvote_chat_core::sealed::{EncryptedMessage, MessageSecret};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::collections::BTreeSet;
 
 /// The voters whose votes this device could not check completely.
@@ -77,8 +77,7 @@ mod tests {
     use super::*;
     use outvote_chat_core::Vote;
     use outvote_chat_core::sealed::RoomKey;
-    use outvote_crypto::KeyPair;
-    use outvote_types::Digest;
+    use outvote_sdk::{Digest, KeyPair};
 
     // G81
     #[test]

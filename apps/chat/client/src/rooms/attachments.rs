@@ -7,7 +7,7 @@ use crate::session::{ChatSession, Reader, unexpected_response};
 use outvote_chat_core::sealed::FileKey;
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{Attachment, ChatAnswer, ChatQuestion, EntryView, MAX_FILE_BYTES};
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 
 impl ChatSession {
     /// Returns true if the room is encrypted. No piece may be uploaded before this is known.

@@ -7,7 +7,8 @@ use outvote_chat_core::sealed::primitives;
 use outvote_chat_core::view::{MessageId, Stamp};
 use outvote_chat_core::{ChatAnswer, ChatOperation, Content, direct_name};
 use outvote_client_dir::clock::now_us;
-use outvote_types::{Blob, BoundedVec, PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
 use std::time::Duration;
 use tokio::time::timeout;
 

@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::session::{Reader, transfer_error, unexpected_response};
 use outvote_chat_core::{BlobAttachment, ChatAnswer, ChatQuestion, Content, EntryView};
 use outvote_client_dir::files;
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 use outvote_util::fs::atomic_file::Replacement;
 use sha2::{Digest as _, Sha256};
 use std::fs::File;

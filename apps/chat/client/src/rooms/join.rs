@@ -8,8 +8,7 @@ use outvote_chat_core::{ChatOperation, Invitation, InvitationState, InvitationSt
 use outvote_client_dir::discovery::Anchor;
 use outvote_client_dir::identities::Identities;
 use outvote_client_dir::{ClientDir, discovery, files};
-use outvote_crypto::KeyPair;
-use outvote_types::Digest;
+use outvote_sdk::{Digest, KeyPair};
 
 /// Parses an invitation link. Fails if it is incomplete, or is a link that adds a device.
 pub fn parse_link(link: &str) -> Result<Invitation, Error> {

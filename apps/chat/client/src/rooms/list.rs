@@ -7,7 +7,7 @@ use crate::session::{Reader, unexpected_response};
 use outvote_chat_core::{
     ChatAnswer, ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomSummary, RoomView, direct_name,
 };
-use outvote_types::BoundedVec;
+use outvote_sdk::protocol::BoundedVec;
 
 impl Reader {
     /// Returns a summary of every room that the reader may see.

@@ -5,7 +5,8 @@ use crate::error::Error;
 use crate::store::unreadable_file;
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{Attachment, MAX_BLOB_FILE_BYTES};
-use outvote_types::{BLOB_CHUNK_BYTES, Digest};
+use outvote_sdk::Digest;
+use outvote_sdk::blobs::BLOB_CHUNK_BYTES;
 use sha2::{Digest as _, Sha256};
 use std::io::{self, Read, Seek, Take};
 

@@ -4,7 +4,7 @@ use crate::e2ee::Device;
 use crate::session::ChatSession;
 use outvote_chat_core::view::{after_mention_marks, name_at, split_tag};
 use outvote_chat_core::{Invitation, MAX_NOTIFIED, PersonInRoom, composed, is_name};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// The maximum number of words in a name that is looked up.
 const NAME_WORDS: usize = 3;

@@ -6,7 +6,8 @@ use crate::session::{ChatSession, unexpected_response};
 use outvote_chat_core::sealed::primitives;
 use outvote_chat_core::{ChatOperation, PollChoice, PollContent, Vote};
 use outvote_client_dir::clock::now_us;
-use outvote_types::{Blob, BoundedVec, PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// A poll for [`ChatClient::open_poll`](crate::ChatClient::open_poll). It needs 2 to 12 choices.

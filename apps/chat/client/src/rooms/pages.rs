@@ -11,7 +11,8 @@ use outvote_chat_core::view::{
     EDITABLE_US, Item, NAME_REACH, Stamp, Timeline, subject_of, targets_another_entry,
 };
 use outvote_chat_core::{EntryView, MAX_PAGE};
-use outvote_types::{PublicKey, decode, encode};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{decode, encode};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The pages of a room, oldest first.

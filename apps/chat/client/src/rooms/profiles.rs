@@ -7,7 +7,8 @@ use outvote_chat_core::{
     ChatAnswer, ChatOperation, ChatQuestion, MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS, composed,
     is_display_name,
 };
-use outvote_types::{Blob, Digest, PublicKey};
+use outvote_sdk::protocol::Blob;
+use outvote_sdk::{Digest, PublicKey};
 
 /// A user's profile. Every user of the chat and every replica's operator can see it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::session::{Reader, unexpected_response};
 use outvote_chat_core::view::Timeline;
 use outvote_chat_core::{EntryView, MAX_PAGE};
-use outvote_types::Sequence;
+use outvote_sdk::protocol::Sequence;
 
 impl Reader {
     /// Fetches the latest `limit` messages before the index `before`, with their edits and

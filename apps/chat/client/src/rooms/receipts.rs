@@ -6,8 +6,11 @@
 use crate::error::Error;
 use crate::session::Reader;
 use outvote_chat_core::{ChatAnswer, ChatQuestion, StoreMessage};
-use outvote_client::{Client, ClientError, Receipt, send_route_messages};
-use outvote_types::{Digest, ReplicaId, Sequence, encode};
+use outvote_sdk::client::ClientError;
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::{Sequence, encode};
+use outvote_sdk::unstable::route_messages::send_route_messages;
+use outvote_sdk::{Client, Digest, Receipt};
 use serde::Deserialize;
 use std::time::Duration;
 use tokio::task::JoinSet;

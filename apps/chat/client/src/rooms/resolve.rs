@@ -6,7 +6,7 @@ use crate::session::{ChatSession, check_name, unexpected_response};
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::view::split_tag;
 use outvote_chat_core::{ChatAnswer, ChatQuestion, composed, direct_name};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::sync::PoisonError;
 use std::time::Duration;
 use tokio::time::timeout;

@@ -12,7 +12,9 @@ use outvote_chat_core::{
     Attachment, BlobAttachment, BlobRefusal, ChatAnswer, ChatOperation, ChatQuestion, Content, GivenApproval,
 };
 use outvote_client_dir::identities::UPLOADS;
-use outvote_types::{Blob, BlobId, BoundedVec, Digest, Sequence};
+use outvote_sdk::Digest;
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::protocol::{Blob, BoundedVec, Sequence};
 use std::io::{Read, Seek};
 use std::sync::Arc;
 

@@ -8,7 +8,8 @@ use outvote_chat_core::sealed::FROM_NOW_ON;
 use outvote_chat_core::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, MAX_NOTIFIED, MAX_PAGE, Opens, Vote,
 };
-use outvote_types::{Blob, BoundedVec, Digest, PublicKey};
+use outvote_sdk::protocol::{Blob, BoundedVec};
+use outvote_sdk::{Digest, PublicKey};
 
 /// The record of an attempt that posts nothing, and so leaves no entry to look for later.
 const ATTEMPT_WITHOUT_MESSAGE: Attempt = Attempt { after: 0, content: Digest::ZERO };

@@ -8,8 +8,9 @@ use crate::session::{ChatSession, unexpected_response};
 use outvote_chat_core::import::{Envelope, PlannedOperation};
 use outvote_chat_core::sealed::FileKey;
 use outvote_chat_core::{ChatOperation, Content, Nick, PIECE_BYTES};
-use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
-use outvote_types::{Answer, Blob, BoundedVec, encode};
+use outvote_sdk::Answer;
+use outvote_sdk::protocol::{Blob, BoundedVec, encode};
+use outvote_sdk::unstable::requests::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
 use std::collections::VecDeque;
 
 /// The size reserved for encoding overhead, once per operation and once per request.

@@ -2,7 +2,7 @@
 
 use crate::notice::Notice;
 use crate::session::ChatSession;
-use outvote_client::BUSY_REASON;
+use outvote_sdk::unstable::requests::BUSY_REASON;
 use std::time::Duration;
 use tokio::time::sleep;
 

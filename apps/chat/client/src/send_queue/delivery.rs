@@ -13,7 +13,7 @@ use crate::store::{Keyring, QueueDir, QueuedOperation, ReplyId};
 use outvote_chat_core::sealed::is_random_name;
 use outvote_chat_core::{Access, ChatAnswer, ChatOperation};
 use outvote_client_dir::identities::UNSENT;
-use outvote_types::Sequence;
+use outvote_sdk::protocol::Sequence;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
 use std::time::Duration;

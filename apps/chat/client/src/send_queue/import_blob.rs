@@ -8,14 +8,15 @@ use super::retry::RETRY_DELAY;
 use crate::error::Error;
 use crate::session::{transfer_error, unexpected_response};
 use crate::store::unreadable_file;
-use outvote_blobs::{Manifest, ManifestBuilder};
 use outvote_chat_core::import::{Envelope, LoggedFile, PlannedBlob, PlannedOperation};
 use outvote_chat_core::sealed::FileKey;
 use outvote_chat_core::{
     Attachment, BlobAttachment, ChatAnswer, ChatOperation, Content, GivenApproval, Nick,
 };
 use outvote_client_dir::files;
-use outvote_types::{Answer, Blob, BlobId, BoundedVec, Digest, Sequence, decode, encode};
+use outvote_sdk::blobs::{BlobId, Manifest, ManifestBuilder};
+use outvote_sdk::protocol::{Blob, BoundedVec, Sequence, decode, encode};
+use outvote_sdk::{Answer, Digest};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Cursor, Read as _};

@@ -3,7 +3,7 @@
 
 use crate::session::ChatSession;
 use outvote_chat_core::ChatOperation;
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// The part of the chat that an operation affects.
 pub(super) enum Scope {

@@ -6,9 +6,11 @@ use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use crate::session::ChatSession;
 use outvote_chat_core::import::Envelope;
-use outvote_client::{BUSY_REASON, Client, ClientError, Outcome, Submission, SubmitError, SubmitResult};
-use outvote_crypto::KeyPair;
-use outvote_types::{Answer, Domain, Nonce, Operation, PublicKey, ResultKind, Sequence};
+use outvote_sdk::client::ClientError;
+use outvote_sdk::client::untyped::{Outcome, Submission, SubmitError, SubmitResult};
+use outvote_sdk::protocol::{Domain, Nonce, Operation, ResultKind, Sequence};
+use outvote_sdk::unstable::requests::BUSY_REASON;
+use outvote_sdk::{Answer, Client, KeyPair, PublicKey};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

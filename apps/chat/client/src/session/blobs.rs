@@ -3,8 +3,8 @@
 use super::reader::Reader;
 use crate::error::{Error, ErrorKind};
 use outvote_chat_core::{BlobRefusal, ChatOperation};
-use outvote_client::BlobError;
-use outvote_types::Digest;
+use outvote_sdk::Digest;
+use outvote_sdk::blobs::BlobError;
 
 impl Reader {
     /// G71: returns the operation that cancels this user's reservation of a blob, or `None` if the

@@ -5,7 +5,7 @@ use super::reader::Reader;
 use crate::error::{Error, ErrorKind};
 use outvote_chat_core::{Mark, ReadMark};
 use outvote_client_dir::clock::now_us;
-use outvote_types::WallTime;
+use outvote_sdk::protocol::WallTime;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -205,7 +205,7 @@ impl Reader {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use outvote_types::PublicKey;
+    use outvote_sdk::PublicKey;
 
     // U30
     #[test]

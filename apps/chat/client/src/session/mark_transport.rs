@@ -3,8 +3,8 @@
 use super::reader::Reader;
 use crate::error::{Error, ErrorKind};
 use outvote_chat_core::{ChatQuestion, Mark, StoreMessage};
-use outvote_client::send_route_messages;
-use outvote_types::{BoundedVec, Domain, encode};
+use outvote_sdk::protocol::{BoundedVec, Domain, encode};
+use outvote_sdk::unstable::route_messages::send_route_messages;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
@@ -102,8 +102,8 @@ fn signed_marks(listings: impl Iterator<Item = Listing>, room: Option<&str>, cli
 mod tests {
     use super::{Listing, Stored, signed_marks, stored_by_any};
     use outvote_chat_core::Mark;
-    use outvote_crypto::KeyPair;
-    use outvote_types::{Digest, Domain, WallTime};
+    use outvote_sdk::protocol::{Domain, WallTime};
+    use outvote_sdk::{Digest, KeyPair};
 
     #[test]
     fn a_mark_that_every_replica_refuses_is_not_stored() {

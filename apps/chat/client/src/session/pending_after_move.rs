@@ -6,10 +6,11 @@ use super::outbox::substitute;
 use crate::error::{Error, ErrorKind};
 use crate::store::{Attempt, QueueDir, RoomNames, UploadsDir};
 use outvote_chat_core::{ChatOperation, Content, Reported};
-use outvote_client::Outbox;
 use outvote_client_dir::identities::{Identity, OUTBOX, UNSENT, UPLOADS};
 use outvote_client_dir::moves::{earlier_clusters, may_have_lost_blocks};
-use outvote_types::{Blob, Digest, encode};
+use outvote_sdk::Digest;
+use outvote_sdk::client::Outbox;
+use outvote_sdk::protocol::{Blob, encode};
 use std::collections::BTreeMap;
 
 const DROPPED: &str = "it refers to a message that may have been lost when the chat moved to a successor. Check \

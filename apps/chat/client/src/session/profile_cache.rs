@@ -5,7 +5,7 @@ use super::responses::unexpected_response;
 use crate::error::{Error, ErrorKind};
 use outvote_chat_core::view::People;
 use outvote_chat_core::{ChatAnswer, ChatQuestion, ProfileView};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::collections::BTreeMap;
 
 /// The profiles of the users who have ever changed theirs, up to a revision.

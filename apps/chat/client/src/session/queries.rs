@@ -9,8 +9,8 @@ use outvote_chat_core::{
     BannedPerson, ChatAnswer, ChatQuestion, InvitationStatus, MAX_PAGE, MemberView, PersonInRoom, ReadMark,
     Role, RoomName, RoomSummary, RoomView, Title,
 };
-use outvote_crypto::KeyPair;
-use outvote_types::BoundedVec;
+use outvote_sdk::KeyPair;
+use outvote_sdk::protocol::BoundedVec;
 use std::collections::BTreeMap;
 
 impl Reader {

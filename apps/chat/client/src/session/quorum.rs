@@ -2,8 +2,11 @@
 
 use super::chat_session::ChatSession;
 use outvote_chat_core::StoreMessage;
-use outvote_client::{Client, send_route_messages};
-use outvote_types::{Challenge, Quorum, ReplicaId, encode};
+use outvote_sdk::Client;
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::proofs::Challenge;
+use outvote_sdk::protocol::encode;
+use outvote_sdk::unstable::route_messages::{Quorum, send_route_messages};
 use serde::de::DeserializeOwned;
 use std::time::Duration;
 use tokio::task::JoinSet;

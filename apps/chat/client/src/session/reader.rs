@@ -17,11 +17,12 @@ use outvote_chat_core::{
     ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MAX_PAGE, MessageView,
     NEWEST_RULES, Registration,
 };
-use outvote_client::{Client, QueryResponse, Watch};
 use outvote_client_dir::clock::now_us;
 use outvote_client_dir::{ClientDir, seen};
-use outvote_crypto::KeyPair;
-use outvote_types::{BlobId, Digest, Domain, PublicKey, Sequence, SequenceOffset, WallTime};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::client::untyped::{QueryResponse, Watch};
+use outvote_sdk::protocol::{Domain, Sequence, SequenceOffset, WallTime};
+use outvote_sdk::{Client, Digest, KeyPair, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

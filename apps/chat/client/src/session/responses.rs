@@ -3,8 +3,9 @@
 use crate::error::{Error, ErrorKind, Remedy};
 use crate::notice::UPGRADING;
 use outvote_chat_core::{ChatAnswer, ChatError, ChatOperation, ChatQuestion};
-use outvote_client::{Client, Outcome, QueryResponse};
-use outvote_types::{Answer, PublicKey, Sequence};
+use outvote_sdk::client::untyped::{Outcome, QueryResponse};
+use outvote_sdk::protocol::Sequence;
+use outvote_sdk::{Answer, Client, PublicKey};
 
 /// The error code with which an invitation-only chat rejects unregistered users.
 pub(super) const INVITATION_NEEDED: &str = "invitation-needed";

@@ -3,9 +3,10 @@
 use super::chat_session::ChatSession;
 use super::quorum::RollCall;
 use crate::error::Error;
-use outvote_chat_core::{ChatOperation, ChatQuestion, StoreMessage, VERIFIER, withdrawal_index};
-use outvote_crypto::{Check, Verify as _};
-use outvote_types::{BoundedVec, Digest, Domain, PublicKey, Request, decode, encode};
+use outvote_chat_core::{ChatOperation, ChatQuestion, StoreMessage, withdrawal_index};
+use outvote_sdk::protocol::{BoundedVec, Domain, Request, decode, encode};
+use outvote_sdk::unstable::requests::has_valid_signatures;
+use outvote_sdk::{Digest, PublicKey};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,10 +67,7 @@ fn vouched_for(listings: Vec<Vec<Request>>, is_enough: impl Fn(usize) -> bool) -
 /// U12: reads a validly signed request that posts one message as the session's own device.
 fn read_message(request: &Request, clients: &Domain) -> Option<(String, StoredMessage)> {
     let [operation] = &request.body.operations[..] else { return None };
-    let is_signed = request.signatures(clients).all(|(key, bytes, signature)| {
-        VERIFIER.is_usable_key(&key) && VERIFIER.verify_one(&Check { key, bytes, signature })
-    });
-    if !is_signed || operation.query || operation.author.is_some() {
+    if !has_valid_signatures(request, clients) || operation.query || operation.author.is_some() {
         return None;
     }
     let ChatOperation::PostContent { room, notify, content } =
@@ -90,8 +88,9 @@ fn read_message(request: &Request, clients: &Domain) -> Option<(String, StoredMe
 mod tests {
     use super::{read_message, vouched_for};
     use outvote_chat_core::{ChatOperation, Content};
-    use outvote_crypto::{KeyPair, sign_request};
-    use outvote_types::{Blob, BoundedVec, Digest, Domain, Nonce, Operation, Request, RequestBody};
+    use outvote_sdk::keys::sign_request;
+    use outvote_sdk::protocol::{Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody};
+    use outvote_sdk::{Digest, KeyPair};
 
     fn clients() -> Domain {
         Domain::clients(&Digest::ZERO)

@@ -5,7 +5,7 @@
 
 use super::keyring::{Hex, KeyringData, RoomRecord};
 use outvote_chat_core::sealed::{KeyHistory, TitleEntry, is_random_name};
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 
 impl KeyringData {
     pub(super) fn carry_over(mut self, cluster: &Digest) -> Self {

@@ -4,7 +4,7 @@
 use super::json_file::write_json;
 use crate::error::{Error, ErrorKind};
 use outvote_client_dir::{Error as DirError, files};
-use outvote_crypto::KeyPair;
+use outvote_sdk::KeyPair;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -3,7 +3,8 @@
 
 use crate::error::Error;
 use outvote_client_dir::files;
-use outvote_types::{Digest, decode, encode};
+use outvote_sdk::Digest;
+use outvote_sdk::protocol::{decode, encode};
 use std::fs::{File, OpenOptions};
 use std::io::{ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};

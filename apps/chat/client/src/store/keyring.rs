@@ -6,7 +6,7 @@ use super::removals::Removals;
 use super::signed_lists::SignedLists;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_chat_core::sealed::{DecryptionKey, RoomKey, TitleEntry};
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -150,7 +150,7 @@ pub(crate) struct Hex(String);
 
 impl Hex {
     pub(crate) fn of(value: &impl BorshSerialize) -> Self {
-        Self(hex::encode(outvote_types::encode(value)))
+        Self(hex::encode(outvote_sdk::protocol::encode(value)))
     }
 
     pub(crate) fn read<T: BorshDeserialize>(&self) -> Option<T> {

@@ -5,7 +5,7 @@ use super::keyring::KeyringData;
 use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use outvote_client_dir::files;
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 use outvote_util::os::Lock;
 use std::path::PathBuf;
 

@@ -5,7 +5,7 @@ use super::keyring_file::KeyringFile;
 use super::pins::DecodedPins;
 use crate::error::Error;
 use crate::notice::Notice;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 

@@ -13,7 +13,7 @@ use crate::error::{Error, ErrorKind, Remedy};
 use outvote_chat_core::ChatOperation;
 use outvote_client_dir::clock::now_us;
 use outvote_client_dir::files;
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 use outvote_util::os::{self, Lock, UnixMode as _};
 use std::fs::{File, TryLockError};
 use std::io::{Read as _, Write as _};

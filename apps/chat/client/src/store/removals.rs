@@ -7,7 +7,7 @@ use crate::error::Error;
 use outvote_chat_core::devices::Chain;
 use outvote_chat_core::sealed::{KeyHistory, RotationPlan};
 use outvote_chat_core::terminal::escape_name;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

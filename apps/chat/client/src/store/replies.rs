@@ -16,7 +16,7 @@ use super::queue::QueueDir;
 use super::reply_id::ReplyId;
 use crate::error::{Error, ErrorKind};
 use outvote_client_dir::files;
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 use std::fs;
 use std::path::PathBuf;
 

@@ -1,6 +1,6 @@
 //! The ID that makes a reply idempotent.
 
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 use std::fmt::{self, Display};
 
 /// Identifies the n-th reply of this device to one message.

@@ -9,7 +9,7 @@ use outvote_chat_core::sealed::{TitleEntry, is_random_name, primitives};
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::view::skeleton;
 use outvote_chat_core::{Title, composed};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,8 @@
 //! K11: a device's record of the device lists that it has signed.
 
 use outvote_chat_core::devices::DeviceList;
-use outvote_types::{Digest, encode};
+use outvote_sdk::Digest;
+use outvote_sdk::protocol::encode;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

@@ -5,11 +5,12 @@
 
 use crate::error::{Error, ErrorKind};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_blobs::{Manifest, ManifestBuilder};
 use outvote_chat_core::BlobAttachment;
 use outvote_chat_core::terminal::escape_name;
 use outvote_client_dir::files;
-use outvote_types::{Digest, PublicKey, decode, encode};
+use outvote_sdk::blobs::{Manifest, ManifestBuilder};
+use outvote_sdk::protocol::{decode, encode};
+use outvote_sdk::{Digest, PublicKey};
 use outvote_util::os::{self, Lock, UnixMode as _};
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read, Seek as _, Write as _};

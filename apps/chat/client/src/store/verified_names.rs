@@ -4,7 +4,7 @@ use super::keyring::KeyringData;
 use super::keyring_handle::Keyring;
 use crate::error::Error;
 use outvote_chat_core::sealed::VerifiedNames;
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 impl KeyringData {
     pub(crate) fn verified_names(&self) -> VerifiedNames {

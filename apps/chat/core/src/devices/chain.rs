@@ -7,7 +7,8 @@ use super::{
 use crate::formats::{ChatOperation, SignedOperation};
 use crate::injected_bugs;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::{BoundedVec, WallTime};
+use outvote_sdk::{Digest, PublicKey};
 
 /// The reason why a user's device lists failed verification. Every variant except
 /// [`DeviceChainError::Older`] implies that more than `f` replicas are lying.

@@ -3,9 +3,8 @@
 use super::letters::{self, GROUP, Letters};
 use super::{Chain, DeviceEntry};
 use crate::formats::{DecryptionKey, LETTERS, primitives};
-use outvote_crypto::KeyPair;
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use outvote_text::pasted;
-use outvote_types::{Digest, PublicKey};
 use std::fmt;
 use zeroize::Zeroizing;
 

@@ -19,7 +19,8 @@
 use super::{DeviceEntry, DeviceList, DeviceRefusal, NO_KEY};
 use crate::injected_bugs::{chooses, grants, requires};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::BTreeMap;
 
 const DAY_US: u64 = 24 * 3600 * 1_000_000;

@@ -19,7 +19,8 @@
 
 use super::{OfferCode, OfferView, Proposal};
 use crate::formats::primitives;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::WallTime;
 use zeroize::Zeroizing;
 
 /// The label in the new device's first response, which marks it as a commitment. An older program

@@ -6,7 +6,9 @@ use super::{
     RoomTitle, UserUsage, as_hexes, hex_bytes, hex_key,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Answer, BlobId, DecodeError, Digest, PublicKey, decode, encode};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::protocol::{DecodeError, decode, encode};
+use outvote_sdk::{Answer, Digest, PublicKey};
 use serde::{Serialize, Serializer};
 
 fn hex_digest<S: Serializer>(digest: &Digest, serializer: S) -> Result<S::Ok, S::Error> {

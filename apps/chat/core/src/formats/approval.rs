@@ -2,14 +2,11 @@
 
 use super::Rules;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::{Check, KeyPair, Verifier, sign_body};
-use outvote_ledger::Members;
-use outvote_types::{Approval, Committee, Digest, ReplicaId, Signable as _, Signature, Signed, WallTime};
-use std::sync::LazyLock;
-
-/// Verifies the signatures of users and replicas. It caches keys, but the cache never affects a
-/// result.
-pub static VERIFIER: LazyLock<Verifier> = LazyLock::new(Verifier::default);
+use outvote_sdk::committee::{Committee, ReplicaId};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::unstable::statements::{Approval, Members, Signed, is_approved, sign_approval};
+use outvote_sdk::{Digest, KeyPair};
 
 /// The policy for registering new users.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -69,17 +66,14 @@ impl GivenApproval {
         let mut members = committee.members.iter().zip(0..);
         let (_, id) = members.find(|(item, _)| item.consensus_key == member.public_key())?;
         let approval = Approval { replica: ReplicaId(id), time, statement };
-        Some(sign_body(member, &committee.domain(), approval).into())
+        Some(sign_approval(member, &committee.domain(), approval).into())
     }
 
     /// Returns true if this is a committee member's valid signature on `statement`.
     #[doc(hidden)]
     #[must_use]
     pub fn is_valid(&self, members: &Members, statement: Digest) -> bool {
-        let Some(member) = members.committee.member(self.replica) else { return false };
-        let approval = Approval { replica: self.replica, time: self.time, statement };
-        let bytes = members.replicas.signing_bytes(approval.kind(), &approval.digest());
-        let check = Check { key: member.consensus_key, bytes, signature: self.signature };
-        VERIFIER.verify_one(&check)
+        let body = Approval { replica: self.replica, time: self.time, statement };
+        is_approved(members, &Signed { body, signature: self.signature })
     }
 }

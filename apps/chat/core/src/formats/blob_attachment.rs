@@ -2,7 +2,8 @@
 
 use super::{Attachment, BlobLayout, FileKey};
 use borsh::{BorshDeserialize, BorshSerialize, io};
-use outvote_types::{BlobId, WallTime};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::protocol::WallTime;
 
 /// The maximum size in bytes of a file that is stored as a blob.
 pub const MAX_BLOB_FILE_BYTES: u32 = 100 * 1024 * 1024;
@@ -25,10 +26,10 @@ pub struct BlobAttachment {
     /// The file's size in bytes.
     pub size: u32,
     /// The file's name.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub name: String,
     /// The file's media type, such as `video/mp4`.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub media: String,
     /// The width of a picture or video in pixels, or 0.
     pub width: u16,
@@ -41,7 +42,7 @@ pub struct BlobAttachment {
     #[borsh(deserialize_with = "read_waveform")]
     pub waveform: Vec<u8>,
     /// The caption, which may be empty.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub text: String,
     /// The index of the message in this room to which this one replies.
     pub reply: Option<u64>,
@@ -52,7 +53,7 @@ pub struct BlobAttachment {
 /// Cuts a long waveform as the web app does. Rejecting it would change which messages replicas
 /// accept.
 fn read_waveform(reader: &mut impl io::Read) -> io::Result<Vec<u8>> {
-    let mut levels = outvote_types::bounded::bytes(reader)?;
+    let mut levels = outvote_sdk::unstable::encoding::bytes(reader)?;
     levels.truncate(MAX_WAVEFORM_LEVELS);
     Ok(levels)
 }

@@ -6,7 +6,8 @@
 
 use super::{BlobAttachment, Title, is_name};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey, WallTime, encode};
+use outvote_sdk::protocol::{WallTime, encode};
+use outvote_sdk::{Digest, PublicKey};
 
 /// The maximum size of an entry's content in bytes.
 pub const MAX_CONTENT_BYTES: usize = 18 * 1024;
@@ -52,7 +53,7 @@ pub enum Content {
     /// A text message.
     Text {
         /// The message's text.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         text: String,
         /// The index of the message in this room to which this one replies.
         reply: Option<u64>,
@@ -64,7 +65,7 @@ pub enum Content {
         /// The index of the edited message.
         index: u64,
         /// The message's new text.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         text: String,
     } = 1,
     /// Adds or removes a reaction to a message.
@@ -72,7 +73,7 @@ pub enum Content {
         /// The index of the message that is reacted to.
         index: u64,
         /// The reaction's symbol, usually an emoji.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         symbol: String,
         /// True to add the reaction, false to remove it.
         is_on: bool,
@@ -91,7 +92,7 @@ pub enum Content {
         /// The affected user's public key.
         person: PublicKey,
         /// The affected user's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         name: String,
         /// The kind of change.
         change: Change,
@@ -111,17 +112,17 @@ pub struct Attachment {
     /// The file's size in bytes.
     pub size: u32,
     /// The file's name.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub name: String,
     /// The file's media type, such as `image/webp`.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub media: String,
     /// The width in pixels, or 0 if the file is not a picture.
     pub width: u16,
     /// The height in pixels.
     pub height: u16,
     /// The caption, which may be empty.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub text: String,
     /// The index of the message in this room to which this one replies.
     pub reply: Option<u64>,
@@ -134,7 +135,7 @@ pub struct Attachment {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize)]
 pub struct Reported {
     /// The room that contains the reported message.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub room: String,
     /// The index of the reported message.
     pub index: u64,
@@ -165,7 +166,7 @@ impl Reported {
 ///
 /// Older programs ignore this field, and so show the message as the importing user's own.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize)]
-pub struct Nick(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
+pub struct Nick(#[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")] pub String);
 
 impl Nick {
     /// Encodes a text or file message with this nickname appended.

@@ -1,7 +1,8 @@
 //! The decisions that the replicas' owners make together, and their view of storage use.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey, encode};
+use outvote_sdk::protocol::encode;
+use outvote_sdk::{Digest, PublicKey};
 use serde::Serialize;
 
 /// An action that needs the approval of a quorum of replicas.

@@ -4,9 +4,8 @@
 //! parts. The web app has the same code in `apps/chat/web/src/lib/chat/invitation.ts`.
 
 use super::is_name;
-use outvote_crypto::KeyPair;
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use outvote_text::pasted;
-use outvote_types::{Digest, PublicKey};
 use std::fmt;
 
 /// The base32 alphabet. It has no look-alike letters, and no punctuation that could end a link.

@@ -2,7 +2,7 @@
 
 use super::{MemberView, PersonName, hex_key};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use serde::Serialize;
 
 /// The maximum number of people that one invitation link admits.
@@ -20,7 +20,7 @@ pub enum Opens {
     /// Membership of a room.
     Room {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The ID of an encrypted room's newest key rotation. All zeros for an unencrypted room.
         previous: Digest,

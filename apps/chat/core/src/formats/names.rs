@@ -3,7 +3,7 @@
 pub use outvote_text::{MAX_NAME_BYTES, composed, is_name};
 
 use caseless::Caseless as _;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_security::skeleton;
 

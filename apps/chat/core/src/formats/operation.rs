@@ -5,8 +5,10 @@ use super::{
     Registration, Title,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_REPLICAS};
-use outvote_types::{Blob, BlobId, BoundedVec, DecodeError, Digest, PublicKey, WallTime, decode, encode};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::protocol::{Blob, BoundedVec, DecodeError, WallTime, decode, encode};
+use outvote_sdk::unstable::encoding::{MAX_OPERATION_BYTES, MAX_REPLICAS};
+use outvote_sdk::{Digest, PublicKey};
 
 /// The maximum length of a message's text in bytes of UTF-8.
 pub const MAX_TEXT_BYTES: usize = 16 * 1024;
@@ -71,13 +73,13 @@ pub enum ChatOperation {
     /// permanently.
     Register {
         /// The new user's name; see [`crate::is_name`].
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         name: String,
     } = 0,
     /// Creates a room. The author becomes its owner and first member.
     CreateRoom {
         /// The new room's name; see [`crate::is_name`].
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// Whether the room is public or private.
         access: Access,
@@ -85,19 +87,19 @@ pub enum ChatOperation {
     /// Joins a public room.
     Join {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
     } = 2,
     /// Leaves a room. If the room's last owner leaves, they remain its owner.
     Leave {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
     } = 3,
     /// Adds a user to an unencrypted room. The author must be a moderator or an owner.
     Invite {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The user to add.
         member: PublicKey,
@@ -105,7 +107,7 @@ pub enum ChatOperation {
     /// Removes a member from a room. The author must be a moderator or an owner.
     Remove {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The member to remove.
         member: PublicKey,
@@ -113,11 +115,11 @@ pub enum ChatOperation {
     /// Posts a plain text message.
     Post {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The text, of at most [`MAX_TEXT_BYTES`]. Any characters are allowed and stored
         /// unchanged.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         text: String,
     } = 6,
     /// Upgrades the chat to the next rules version. Replicas submit this operation automatically,
@@ -149,7 +151,7 @@ pub enum ChatOperation {
         /// When the link expires.
         until: WallTime,
         /// The creator's label for the link, which may be empty; see [`crate::MAX_LABEL_BYTES`].
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         label: String,
     } = 9,
     /// Joins through an invitation link. The link's key is the author, and the guest's key is the
@@ -157,7 +159,7 @@ pub enum ChatOperation {
     /// else.
     RedeemTicket {
         /// The name to register for a new user. An existing user keeps their name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         name: String,
         /// A salt, despite its name: random bytes since rules version 5, or zeros. Outsiders see
         /// the operation's digest, and could otherwise find `name` by guessing.
@@ -179,7 +181,7 @@ pub enum ChatOperation {
     /// Adds a user to an encrypted room. The operation must carry the author's own signature.
     Admit {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The ID of the room's newest key rotation.
         previous: Digest,
@@ -194,7 +196,7 @@ pub enum ChatOperation {
     /// Rotates a room's key. The first rotation turns on end-to-end encryption.
     RotateKey {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The ID of the room's newest rotation, or zeros for the first rotation.
         previous: Digest,
@@ -205,7 +207,7 @@ pub enum ChatOperation {
         /// A hash of the new room key, with which recipients verify the key.
         commitment: [u8; 32],
         /// The device's signature over [`crate::sealed::RotationHeader::signing_bytes`].
-        signature: outvote_types::Signature,
+        signature: outvote_sdk::keys::Signature,
         /// The room key, encrypted separately for each device and recovery code that has an
         /// encryption key.
         wrapped: Blob<{ super::MAX_READERS * super::WRAPPED_KEY_BYTES }>,
@@ -213,7 +215,7 @@ pub enum ChatOperation {
     /// Asks the members of an encrypted room for a range of room keys that this device lacks.
     RequestKeys {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The number of the oldest requested key.
         first: u64,
@@ -223,7 +225,7 @@ pub enum ChatOperation {
     /// Stores a range of room keys for a member's device or recovery code to fetch.
     ShareKeys {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The device or recovery code that receives the keys.
         device: PublicKey,
@@ -248,7 +250,7 @@ pub enum ChatOperation {
         /// The new device's first encryption key.
         encryption_key: [u8; 32],
         /// The new device's label; see [`crate::devices::DeviceEntry::label`].
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         label: String,
     } = 18,
     /// Opens the direct message room with another user. A user's room with themselves is their
@@ -260,7 +262,7 @@ pub enum ChatOperation {
     /// Deletes a message permanently, by removing its content and its edits from the state.
     HideMessage {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The index of the message to delete.
         index: u64,
@@ -269,7 +271,7 @@ pub enum ChatOperation {
     /// bytes.
     PostContent {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The mentioned users, who should be notified.
         notify: BoundedVec<PublicKey, MAX_NOTIFIED>,
@@ -279,7 +281,7 @@ pub enum ChatOperation {
     /// Uploads the next piece of a file.
     PutPiece {
         /// The room whose readers may download the file.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The SHA-256 digest of the whole file.
         file: Digest,
@@ -294,7 +296,7 @@ pub enum ChatOperation {
     /// blob with this digest.
     DropFile {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The user who uploaded the file.
         author: PublicKey,
@@ -304,7 +306,7 @@ pub enum ChatOperation {
     /// Assigns a role to a member of a room.
     SetRole {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The member whose role changes.
         person: PublicKey,
@@ -314,7 +316,7 @@ pub enum ChatOperation {
     /// Mutes or bans a user in a room until a given time.
     Restrict {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The user to restrict.
         person: PublicKey,
@@ -326,14 +328,14 @@ pub enum ChatOperation {
     /// Claims ownership of a room whose owners are inactive.
     ClaimRoom {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
     } = 26,
     /// Sets a room's display title, symbol and colour. The name that identifies the room does not
     /// change.
     RenameRoom {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The new title, symbol and colour.
         shown: Title,
@@ -355,7 +357,7 @@ pub enum ChatOperation {
     /// Reserves storage for a blob, which the author may then upload and post within 24 hours.
     ReserveBlob {
         /// The room in which the blob will be posted.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The digest of the blob's manifest.
         digest: Digest,
@@ -365,7 +367,7 @@ pub enum ChatOperation {
     /// Posts the message to which an uploaded blob belongs.
     PostBlob {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The mentioned users, who should be notified.
         notify: BoundedVec<PublicKey, MAX_NOTIFIED>,
@@ -396,7 +398,7 @@ pub enum ChatOperation {
     /// Changes the author's profile. A field that is `None` stays unchanged.
     SetProfile {
         /// The new display name. An empty one removes it.
-        #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::maybe_text")]
         display_name: Option<String>,
         /// The new picture. An empty one removes it.
         picture: Option<Blob<MAX_OPERATION_BYTES>>,
@@ -406,7 +408,7 @@ pub enum ChatOperation {
     /// Returns the digest of a closed poll and its votes, which the receipt then proves.
     CertifyPoll {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The poll's index.
         index: u64,

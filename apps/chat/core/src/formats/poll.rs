@@ -2,7 +2,8 @@
 
 use super::{Content, EntryView, Reported, is_name};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{BoundedVec, Digest, PublicKey, WallTime, encode};
+use outvote_sdk::protocol::{BoundedVec, WallTime, encode};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -27,7 +28,7 @@ type EarlierFields = (Option<Reported>, Option<String>, Option<[u8; 32]>, Option
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PollChoice {
     /// The text of the choice.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub label: String,
     /// The number of places, or 0 if the choice is unlimited.
     pub places: u16,
@@ -68,7 +69,7 @@ pub struct PollContent {
 
 #[derive(BorshDeserialize)]
 struct UncheckedPoll {
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     question: String,
     choices: BoundedVec<PollChoice, CHOICES_MAX>,
     deadline: WallTime,

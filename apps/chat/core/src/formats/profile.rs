@@ -2,7 +2,7 @@
 
 use super::is_name;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 
 /// The maximum size of a profile picture in bytes.
 pub const MAX_PROFILE_PICTURE_BYTES: usize = 32 * 1024;

@@ -2,7 +2,7 @@
 
 use super::RoomName;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::BoundedVec;
+use outvote_sdk::protocol::BoundedVec;
 use std::fmt;
 
 /// The maximum number of rooms with their own notification level.
@@ -31,14 +31,14 @@ pub enum PushLevel {
 #[non_exhaustive]
 pub struct PushSubscription {
     /// The push service's URL for the device, of at most 2,048 bytes. It is unchecked user input.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub endpoint: String,
     /// The scalar of the device's own P-256 key for VAPID (RFC 8292).
     pub vapid_private: [u8; 32],
     /// The matching public key, as an uncompressed point.
     pub vapid_public: [u8; 65],
     /// The body of every push, of at most 1 KiB, which the device encrypted for itself (RFC 8291).
-    #[borsh(deserialize_with = "outvote_types::bounded::bytes")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::bytes")]
     pub payload: Vec<u8>,
     /// The level of rooms that have no level of their own.
     pub default_level: PushLevel,

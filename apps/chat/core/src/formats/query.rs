@@ -2,11 +2,11 @@
 
 use super::{GivenApproval, ListsAfter, MAX_PEOPLE_ASKED};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::Sign;
-use outvote_types::{
-    Blob, BlobId, BoundedVec, DecodeError, Digest, Domain, Kind, PublicKey, Sequence, Signature, WallTime,
-    decode, encode,
-};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::keys::{Sign, Signature};
+use outvote_sdk::protocol::{Blob, BoundedVec, DecodeError, Domain, Sequence, WallTime, decode, encode};
+use outvote_sdk::unstable::statements::Topic;
+use outvote_sdk::{Digest, PublicKey};
 
 /// The maximum number of items per page. A `limit` of 0 or above this value is treated as this
 /// value.
@@ -21,7 +21,7 @@ pub(crate) const MAX_SIGNED_BYTES: usize = 60 * 1024;
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ReadMark {
     /// The room's name.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub room: String,
     /// The index of the first unread entry.
     pub next: u64,
@@ -29,7 +29,7 @@ pub struct ReadMark {
 
 /// A room name as an element of a list in a query.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct RoomName(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
+pub struct RoomName(#[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")] pub String);
 
 /// A read-only query. To read a private room, a member wraps the query in [`ChatQuestion::Signed`].
 /// The `reader` and `as_key` fields were trusted without authentication under rules version 1, and
@@ -44,7 +44,7 @@ pub enum ChatQuestion {
         /// The user whose private rooms are included.
         as_key: Option<PublicKey>,
         /// Lists only rooms after this name. Pass the previous page's `next` to continue.
-        #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::maybe_text")]
         after: Option<String>,
         /// The page size; see [`MAX_PAGE`].
         limit: u32,
@@ -52,13 +52,13 @@ pub enum ChatQuestion {
     /// Fetches one room's metadata. Returns [`crate::ChatAnswer::Room`].
     Room {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
     } = 1,
     /// Lists a room's members, sorted by public key. Returns [`crate::ChatAnswer::Members`].
     Members {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The caller, who must be a member if the room is private.
         reader: Option<PublicKey>,
@@ -74,7 +74,7 @@ pub enum ChatQuestion {
     /// `limit`, so continue from the indices that were actually returned.
     History {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// Returns only messages with an index below this one.
         before: Option<u64>,
@@ -91,7 +91,7 @@ pub enum ChatQuestion {
     /// replica is withholding the latest messages.
     Head {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
     } = 4,
     /// Looks up a user by public key. Returns [`crate::ChatAnswer::Identity`].
@@ -102,14 +102,14 @@ pub enum ChatQuestion {
     /// Looks up a user by name. Returns [`crate::ChatAnswer::Identity`].
     IdentityByName {
         /// The user's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         name: String,
     } = 6,
     /// Finds the index of the room's first message in or after a given block, or the room's next
     /// index if there is no such message. Returns [`crate::ChatAnswer::Head`].
     IndexAt {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The block's sequence number.
         sequence: Sequence,
@@ -141,7 +141,7 @@ pub enum ChatQuestion {
     /// [`crate::ChatAnswer::Entries`].
     Entries {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// Returns only entries with an index below this one.
         before: Option<u64>,
@@ -155,7 +155,7 @@ pub enum ChatQuestion {
     /// [`crate::ChatAnswer::People`].
     People {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// Lists only members after this key. Pass the previous page's `next` to continue.
         after: Option<PublicKey>,
@@ -165,10 +165,10 @@ pub enum ChatQuestion {
     /// Lists all registered users, sorted by name. Returns [`crate::ChatAnswer::Directory`].
     Directory {
         /// Lists only names with this prefix.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         starts_with: String,
         /// Lists only names after this one. Pass the previous page's `next` to continue.
-        #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::maybe_text")]
         after: Option<String>,
         /// The page size; see [`MAX_PAGE`].
         limit: u32,
@@ -176,7 +176,7 @@ pub enum ChatQuestion {
     /// Downloads consecutive pieces of a file. Returns [`crate::ChatAnswer::File`].
     File {
         /// The room to which the file was uploaded.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The user who uploaded the file.
         author: PublicKey,
@@ -195,7 +195,7 @@ pub enum ChatQuestion {
     /// only their own. Returns [`crate::ChatAnswer::Tickets`].
     Tickets {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
     } = 16,
     /// Checks whether an invitation link is still valid. If the query is signed with the link's
@@ -243,14 +243,14 @@ pub enum ChatQuestion {
     /// [`crate::ChatAnswer::Roster`].
     Roster {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
     } = 25,
     /// Fetches a page of a room's key rotations, oldest first. Returns
     /// [`crate::ChatAnswer::Rotations`].
     Rotations {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// Returns only rotations with a number above this one.
         after: u64,
@@ -261,7 +261,7 @@ pub enum ChatQuestion {
     /// [`crate::ChatAnswer::SharedKeys`].
     SharedKeys {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// Returns only shares with a number above this one.
         after: u64,
@@ -272,7 +272,7 @@ pub enum ChatQuestion {
     /// [`crate::ChatAnswer::KeyRequests`].
     KeyRequests {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
     } = 28,
     /// Wraps a query that a replica signs on behalf of its HTTP clients. Returns the response to
@@ -296,7 +296,7 @@ pub enum ChatQuestion {
     /// [`crate::ChatAnswer::MessageBlob`].
     MessageBlob {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The message's index.
         index: u64,
@@ -319,7 +319,7 @@ pub enum ChatQuestion {
     /// [`crate::ChatAnswer::Poll`].
     Poll {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The poll's index.
         index: u64,
@@ -349,7 +349,7 @@ impl ChatQuestion {
     /// caller and the time, so the signature cannot be reused for another query.
     #[must_use]
     pub fn signing_bytes(clients: &Domain, reader: &PublicKey, asked: WallTime, query: &[u8]) -> [u8; 65] {
-        clients.signing_bytes(Kind::Question, &Digest::of_canonical(&(reader, asked, query)))
+        Topic::SIGNER.signing_bytes(reader, clients, &encode(&(asked, query)))
     }
 
     /// Wraps this query in `Signed`, with a signature by `signer`.

@@ -1,9 +1,12 @@
 //! A device's signed statement of how far its user has read, which stays outside the log.
 
-use super::VERIFIER;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::{Check, Sign, Verify as _};
-use outvote_types::{Digest, Domain, Kind, PublicKey, Signature, WallTime, decode, encode};
+use outvote_sdk::PublicKey;
+use outvote_sdk::keys::{Sign, Signature};
+use outvote_sdk::protocol::{Domain, WallTime, decode, encode};
+use outvote_sdk::unstable::statements::Topic;
+
+const TOPIC: Topic = Topic::named("outvote read mark");
 
 /// U28: how far a user has read in one room, and whether the user is typing there.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -13,7 +16,7 @@ pub struct Mark {
     /// The device's user.
     pub user: PublicKey,
     /// The room's name, as the replicas store it.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub room: String,
     /// The device's clock, which orders its marks.
     pub time: WallTime,
@@ -31,7 +34,7 @@ impl Mark {
     /// Returns the mark followed by its signature.
     #[must_use]
     pub fn sign<S: Sign + ?Sized>(&self, device: &S, clients: &Domain) -> Vec<u8> {
-        encode(&(self, device.sign(&self.signing_bytes(clients))))
+        encode(&(self, TOPIC.sign(device, clients, &encode(self))))
     }
 
     /// Decodes a signed mark. Returns `None` unless its device signed it. U33: the caller must
@@ -39,13 +42,6 @@ impl Mark {
     #[must_use]
     pub fn verify(signed: &[u8], clients: &Domain) -> Option<Self> {
         let (mark, signature): (Self, Signature) = decode(signed).ok()?;
-        let check = Check { key: mark.device, bytes: mark.signing_bytes(clients), signature };
-        (VERIFIER.is_usable_key(&mark.device) && VERIFIER.verify_one(&check)).then_some(mark)
-    }
-
-    /// The hashed bytes of a signed query begin with the signer's key instead of this prefix, so
-    /// neither signature is valid for the other.
-    fn signing_bytes(&self, clients: &Domain) -> [u8; 65] {
-        clients.signing_bytes(Kind::Question, &Digest::of_prefixed(b"outvote read mark", self))
+        TOPIC.verify(mark.device, clients, &encode(&mark), signature).then_some(mark)
     }
 }

@@ -5,7 +5,7 @@
 //! and a client that knows the operation fills them in again.
 
 use super::{ChatAnswer, ChatOperation, composed, direct_name, quoted};
-use outvote_types::{Answer, PublicKey};
+use outvote_sdk::{Answer, PublicKey};
 
 /// The placeholders that replace a name and a key in an error message.
 const NO_NAME: &str = "\"…\"";

@@ -3,12 +3,13 @@
 //! Clients verify device lists and room rosters against these signatures, so even all replicas
 //! together cannot add a key to either.
 
-use super::{ChatOperation, VERIFIER};
+use super::ChatOperation;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::{Check, Verify as _};
-use outvote_ledger::{Context, StateWriter};
-use outvote_types::limits::MAX_OPERATION_BYTES;
-use outvote_types::{Blob, Digest, Domain, Nonce, Operation, PublicKey, Signature};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::{Blob, Domain, Nonce, Operation};
+use outvote_sdk::unstable::encoding::MAX_OPERATION_BYTES;
+use outvote_sdk::unstable::statements::is_signed;
+use outvote_sdk::{Context, Digest, PublicKey, StateWriter};
 
 /// An author's signature on an operation, with all the fields that it covers (M10).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -54,8 +55,7 @@ impl SignedOperation {
         let operation = Operation { author: None, query: false, payload: self.payload.clone() };
         let domain = Domain::clients(&self.cluster);
         let bytes = operation.author_signing_bytes(&domain, &self.session, self.nonce, self.index);
-        let check = Check { key: self.author, bytes, signature: self.signature };
-        let is_valid = VERIFIER.is_usable_key(&self.author) && VERIFIER.verify_one(&check);
+        let is_valid = is_signed(self.author, bytes, self.signature);
         ChatOperation::decode(&self.payload).ok().filter(|_| is_valid)
     }
 }

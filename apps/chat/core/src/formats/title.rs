@@ -11,11 +11,11 @@ pub const MAX_SIGN_BYTES: usize = 32;
 pub struct Title {
     /// The text shown instead of the room's name. It need not be unique, but must satisfy
     /// [`crate::is_name`].
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub title: String,
     /// The icon's symbol: one letter or emoji. Replicas limit its length but cannot check that it
     /// is a single symbol, because Unicode keeps adding new ones.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub sign: String,
     /// The hue of the icon's background, from 0 to 359 degrees.
     pub hue: Option<u16>,

@@ -2,7 +2,8 @@
 //! requests and its read marks, and fetches other users' receipts.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{PublicKey, Request};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::Request;
 
 /// A message to one replica's store. The response is in JSON.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
@@ -27,7 +28,7 @@ pub enum StoreMessage {
         /// A signed `MyRooms` query.
         query: Vec<u8>,
         /// The room.
-        #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::maybe_text")]
         room: Option<String>,
     },
     /// Asks for the receipt of the first entry that this signed `Entries` query returns. The

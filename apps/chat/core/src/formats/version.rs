@@ -4,7 +4,7 @@
 //! difference between versions is a named predicate in this file.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::WallTime;
+use outvote_sdk::protocol::WallTime;
 
 /// The newest rules version that this program supports.
 pub const NEWEST_RULES: u16 = 11;

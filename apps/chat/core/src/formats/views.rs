@@ -2,7 +2,9 @@
 
 use super::{Access, ChatOperation, Content, GivenApproval, Role, RoomView};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Blob, BlobId, BoundedVec, PublicKey};
+use outvote_sdk::PublicKey;
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::protocol::{Blob, BoundedVec};
 use serde::{Serialize, Serializer};
 
 pub(crate) fn hex_key<S: Serializer>(key: &PublicKey, serializer: S) -> Result<S::Ok, S::Error> {
@@ -26,7 +28,7 @@ pub(crate) fn hex_encoded<S: Serializer>(
     value: &impl BorshSerialize,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
-    hex_bytes(&outvote_types::encode(value), serializer)
+    hex_bytes(&outvote_sdk::protocol::encode(value), serializer)
 }
 
 /// A message as plain text. `chat history` prints this type as JSON.

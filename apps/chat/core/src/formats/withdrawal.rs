@@ -1,6 +1,6 @@
 //! G75: the indices by which an author deletes a text whose real index is not known yet.
 
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 
 /// The lowest of these indices. No room has that many entries.
 const FIRST: u64 = 1 << 52;

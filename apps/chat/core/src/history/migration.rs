@@ -5,8 +5,8 @@ use crate::formats::{Content, LOBBY, Refusal, composed};
 use crate::keys::{self, NameKind};
 use crate::rules::sponsors;
 use crate::state::{Identity, StoredInvitation, Writer, entry, lobby_rows, record};
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime, encode};
+use outvote_sdk::protocol::{WallTime, encode};
+use outvote_sdk::{Context, PublicKey};
 use std::collections::BTreeMap;
 
 /// The bounds of a migration's scan: the rows per range read, and the rows in total.

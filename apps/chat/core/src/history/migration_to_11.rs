@@ -6,8 +6,8 @@ use super::migration::{ENTRIES, NAMES, Scan, for_rows, put};
 use crate::formats::{Access, LOBBY, ProfileView, Refusal};
 use crate::keys::{self, NameKind, users};
 use crate::state::{Limits, Room, Writer, entry, name_forms, record};
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, encode};
+use outvote_sdk::protocol::encode;
+use outvote_sdk::{Context, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn prepare(context: &Context, left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {

@@ -5,7 +5,7 @@ use crate::formats::{ChatAnswer, ChatQuestion, Refusal};
 use crate::keys;
 use crate::queries::{answer_as_claimed, is_listed, page, read_after, room_view};
 use crate::state::{Records, Room, record};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// Returns the response of an earlier rules version, or `None` if the current rules respond.
 pub(crate) fn answer(query: &ChatQuestion, state: Records<'_>) -> Outcome<Option<ChatAnswer>> {

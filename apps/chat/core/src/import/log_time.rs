@@ -1,7 +1,7 @@
 //! Parses the timestamps in logs. They are in the local time of the log's writer, and often lack a
 //! date.
 
-use outvote_types::WallTime;
+use outvote_sdk::protocol::WallTime;
 use std::fmt::{Display, Formatter};
 use std::str::FromStr;
 use time::{Date, Month, OffsetDateTime};

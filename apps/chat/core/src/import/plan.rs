@@ -4,9 +4,10 @@
 use super::message::{LoggedFile, Message};
 use super::stamp::stamped;
 use crate::formats::{Access, Attachment, ChatOperation, Content, MAX_SEALED_FILE_BYTES, Nick, PIECE_BYTES};
-use outvote_crypto::{Sign, sign_author};
-use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
-use outvote_types::{Blob, BoundedVec, Digest, Domain, Nonce, Operation, PublicKey, WallTime};
+use outvote_sdk::keys::{Sign, sign_author};
+use outvote_sdk::protocol::{Blob, BoundedVec, Domain, Nonce, Operation, WallTime};
+use outvote_sdk::unstable::requests::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -14,7 +14,8 @@
 //! | `B` `c` key(32) | [`crate::state::Capacity`] of the replica with this consensus key |
 
 use super::{in_room, key};
-use outvote_types::{BlobId, Digest, PublicKey};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::{Digest, PublicKey};
 
 const BLOBS: u8 = b'B';
 

@@ -94,7 +94,7 @@ pub(crate) mod blobs;
 pub(crate) mod sealing;
 pub(crate) mod users;
 
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 
 const IDENTITY: u8 = b'i';
 const NAME: u8 = b'n';

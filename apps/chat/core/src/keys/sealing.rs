@@ -14,7 +14,7 @@
 //! | `z` `s` room key(32) number(8) | room keys that were shared with this device or code |
 
 use super::{in_room, key};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 const ROOM_STATE: u8 = b'j';
 const ROTATION: u8 = b'w';

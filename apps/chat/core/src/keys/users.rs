@@ -19,7 +19,7 @@
 //! | `U` length(1) room person(32) !poll(8) | the index of a poll in which this member has voted |
 
 use super::{in_room, key, split_in_room};
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 
 const POLL: u8 = b'V';
 const PROFILE: u8 = b'F';

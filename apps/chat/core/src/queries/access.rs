@@ -2,7 +2,7 @@
 
 use crate::formats::{ChatQuestion, InvitationState, LOBBY, Opens, Refusal, RoomName};
 use crate::state::Records;
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// G33: rejects a query unless a registered user signed it, with the exceptions below. `caller` is
 /// the verified signer.

@@ -7,8 +7,7 @@ use crate::injected_bugs;
 use crate::keys::blobs as rows;
 use crate::rules::LoadedRoom;
 use crate::state::{BlobStatus, MessageBlob, Records};
-use outvote_ledger::BlobAccess;
-use outvote_types::BlobId;
+use outvote_sdk::blobs::{BlobAccess, BlobId};
 
 const NOT_FOUND: Refusal = Refusal::Blob(BlobRefusal::NotFound);
 

@@ -4,12 +4,14 @@ use super::{
     Result, access, answer_as_claimed, blobs, decode, devices, entries, files, invitations, page, people,
     sealing, summary, titles, usage, users,
 };
-use crate::formats::{ChatAnswer, ChatQuestion, GivenApproval, Refusal, VERIFIER};
+use crate::formats::{ChatAnswer, ChatQuestion, GivenApproval, Refusal};
 use crate::keys::NameKind;
 use crate::rules::LoadedRoom;
 use crate::state::Records;
-use outvote_crypto::{Check, Verify as _};
-use outvote_types::{PublicKey, Signature, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::unstable::statements::is_signed;
 
 /// How long a signed query stays valid, measured in chat time. Chat time stops while the chat is
 /// idle, but then replaying an old query reveals nothing new.
@@ -103,9 +105,7 @@ fn check(
     let bad = Refusal::BadOperation("question that its asker signed");
     let Some(members) = state.0.members() else { return Err(bad) };
     let bytes = ChatQuestion::signing_bytes(&members.clients, reader, asked, query);
-    let check = Check { key: *reader, bytes, signature: *signature };
-    let is_valid = VERIFIER.is_usable_key(reader) && VERIFIER.verify_one(&check);
-    if is_valid { Ok(()) } else { Err(bad) }
+    if is_signed(*reader, bytes, *signature) { Ok(()) } else { Err(bad) }
 }
 
 impl Caller {

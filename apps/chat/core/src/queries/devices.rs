@@ -9,7 +9,7 @@ use crate::formats::{
 use crate::injected_bugs;
 use crate::keys::{self, DeviceRecordKind};
 use crate::state::{Records, record};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// A response with device lists is cut off once it reaches this many bytes.
 const LISTS_BYTES: usize = 512 * 1024;

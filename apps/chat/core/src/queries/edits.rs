@@ -4,7 +4,7 @@ use super::entries::EntryReader;
 use crate::formats::{EntryView, Refusal};
 use crate::rules::edit;
 use crate::state::Records;
-use outvote_ledger::StateReader;
+use outvote_sdk::StateReader;
 
 /// G16: returns a message followed by its edits, or nothing if it has none. The caller must have
 /// checked that the reader may see the room.

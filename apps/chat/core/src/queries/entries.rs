@@ -5,7 +5,7 @@ use super::history::{PAGE_BYTES_MAX, Window};
 use crate::formats::{ChatAnswer, EntryView, Refusal};
 use crate::rules::LoadedRoom;
 use crate::state::Records;
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::collections::BTreeMap;
 
 pub(super) fn page(room: &LoadedRoom, window: &Window, state: Records<'_>) -> Result {

@@ -6,7 +6,7 @@ use crate::formats::{ChatAnswer, PIECE_BYTES, Refusal};
 use crate::keys;
 use crate::rules::LoadedRoom;
 use crate::state::{Records, StoredFile};
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 
 pub(super) fn pieces(
     room: &LoadedRoom,

@@ -3,7 +3,8 @@
 use super::Result;
 use crate::formats::{ChatAnswer, MessageView, Refusal};
 use crate::state::Records;
-use outvote_types::{PublicKey, Sequence};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::Sequence;
 use std::collections::BTreeMap;
 
 /// The maximum bytes of message text per page, which keeps a response far below the protocol's size

@@ -3,7 +3,7 @@
 use super::Result;
 use crate::formats::{ChatAnswer, IdentityView, Refusal};
 use crate::state::Records;
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 pub(super) fn by_key(key: PublicKey, state: Records<'_>) -> Result {
     let identity = state.identity(&key)?.ok_or(Refusal::NoSuchKey(key))?;

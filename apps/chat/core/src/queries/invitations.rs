@@ -8,7 +8,8 @@ use crate::formats::{
 };
 use crate::rules::LoadedRoom;
 use crate::state::{Records, StoredInvitation};
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::WallTime;
 use std::cmp::Reverse;
 
 /// The expiry time of a link that never expires: the largest integer that JSON numbers represent

@@ -4,7 +4,7 @@ use super::Result;
 use crate::formats::{ChatAnswer, MemberView, Refusal};
 use crate::keys;
 use crate::state::{Member, Records, record};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 pub(super) fn list(
     name: String,

@@ -5,7 +5,7 @@ use crate::formats::{BannedPerson, ChatAnswer, IdentityView, PersonInRoom, Refus
 use crate::keys::{self, NameKind};
 use crate::rules::LoadedRoom;
 use crate::state::{Limits, Member, Records, record};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::collections::BTreeSet;
 
 /// The maximum number of mute and ban records that one query scans.

@@ -4,8 +4,7 @@
 use super::subscriptions::user_of;
 use crate::formats::Mark;
 use crate::state::Records;
-use outvote_ledger::StateReader;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey, StateReader};
 
 /// G12: returns true if the user may read the room, whose name must be spelled as it is stored.
 #[must_use]

@@ -4,7 +4,7 @@ use super::Result;
 use crate::formats::{Access, ChatAnswer, Refusal, RoomView, is_direct};
 use crate::keys;
 use crate::state::{Records, Room, Row, record};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// The number of rooms that are read at once.
 const ROOMS_PER_READ: usize = 1000;

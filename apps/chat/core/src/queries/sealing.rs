@@ -10,7 +10,7 @@ use crate::formats::{
 };
 use crate::keys::sealing as rows;
 use crate::state::{Records, record};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// The maximum number of key requests in a room. Each device has at most one.
 const REQUESTS_MAX: usize = 8 * MAX_READERS;

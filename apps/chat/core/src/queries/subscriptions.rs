@@ -7,8 +7,8 @@ use crate::formats::{DeviceKeyStatus, PushLevel, PushSubscription, Refusal};
 use crate::rules::LoadedRoom;
 use crate::state::{Records, record};
 use crate::{injected_bugs, keys};
-use outvote_ledger::StateReader;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{PublicKey, StateReader};
 
 /// At the automatic level, every message notifies in rooms with at most this many members.
 const SMALL_ROOM_MEMBERS: u64 = 20;

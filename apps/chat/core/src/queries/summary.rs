@@ -10,7 +10,8 @@ use crate::formats::{
 use crate::keys;
 use crate::rules::LoadedRoom;
 use crate::state::{Limits, Records, RoomEntry};
-use outvote_types::{PublicKey, WallTime, encode};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{WallTime, encode};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 

@@ -3,7 +3,7 @@
 use crate::formats::{ChatAnswer, Refusal, UserUsage};
 use crate::keys::blobs as rows;
 use crate::state::{Records, record};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 

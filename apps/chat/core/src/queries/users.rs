@@ -6,7 +6,7 @@ use super::entries::EntryReader;
 use crate::formats::{ChatAnswer, ChatQuestion, DeviceKeyStatus, DeviceRefusal, MAX_PAGE, Refusal};
 use crate::keys::users as keys;
 use crate::state::{Records, record};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// The maximum number of users in the response to `Twins`, which has only one page.
 const TWINS_MAX: usize = 10_000;

@@ -5,8 +5,8 @@ use super::readers::may_read;
 use super::subscriptions::user_of;
 use crate::formats::Access;
 use crate::state::Records;
-use outvote_ledger::StateReader;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{PublicKey, StateReader};
 
 /// G64: returns the account of a current device's user, or `None` for any other key.
 #[must_use]

@@ -5,8 +5,7 @@ use crate::formats::{ChatOperation, DeviceKeyStatus, DeviceRefusal, Refusal, Rul
 use crate::injected_bugs;
 use crate::keys::{self, DeviceRecordKind};
 use crate::state::{Device, Writer};
-use outvote_ledger::Context;
-use outvote_types::PublicKey;
+use outvote_sdk::{Context, PublicKey};
 
 /// A device's last-used time is updated at most once per this interval.
 const USE_STEP_US: u64 = 60 * 1_000_000;

@@ -5,8 +5,9 @@ use super::{Outcome, capacity_statement, owner_link_statement};
 use crate::devices::DeviceState;
 use crate::formats::{ChatOperation, Decision, DeviceKeyStatus, InvitationState, LOBBY, upgrade_statement};
 use crate::state::{Device, Records};
-use outvote_ledger::Account;
-use outvote_types::{PublicKey, encode};
+use outvote_sdk::PublicKey;
+use outvote_sdk::application::Account;
+use outvote_sdk::protocol::encode;
 
 /// Returns the account of an operation whose author's signature has been verified.
 pub(crate) fn account_of(author: &PublicKey, operation: &[u8], state: Records<'_>) -> Outcome<Account> {

@@ -10,8 +10,8 @@ use crate::formats::{
 use crate::injected_bugs;
 use crate::keys::sealing as rows;
 use crate::state::{Records, Writer};
-use outvote_ledger::Context;
-use outvote_types::{Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, Digest, PublicKey};
 
 /// The room, key rotation and amount of history that an inviter signs in an admission.
 #[derive(Clone, Copy)]

@@ -10,9 +10,10 @@ use crate::injected_bugs;
 use crate::keys::QuotaKind;
 use crate::keys::blobs as rows;
 use crate::state::{BlobStatus, MessageBlob, Records, StoredBlob, Writer, record};
-use outvote_crypto::{BlobCertificate, BlobCertificateDefect};
-use outvote_ledger::Context;
-use outvote_types::{Approval, BlobId, Digest, MAX_BLOB_BYTES, PublicKey, Signed, WallTime};
+use outvote_sdk::blobs::{BlobCertificate, BlobId, MAX_BLOB_BYTES};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::unstable::statements::{Approval, Signed};
+use outvote_sdk::{Context, Digest, PublicKey};
 
 /// The total size of the blobs that one user can reserve per day.
 const RESERVED_BYTES_A_DAY: u64 = 1 << 30;
@@ -208,11 +209,14 @@ fn is_certified(id: BlobId, approvals: &[GivenApproval], state: Records<'_>) -> 
         signature,
     });
     let Some(certificate) = BlobCertificate::new(signed.collect()) else { return false };
-    match certificate.defect(id, &members.committee) {
-        None => true,
-        Some(BlobCertificateDefect::NoQuorum) => injected_bugs::is_on("approvals-quorum"),
-        Some(BlobCertificateDefect::NotAscending) => injected_bugs::is_on("approvals-distinct"),
-        Some(_) => injected_bugs::is_on("approvals-valid"),
+    if certificate.verify(id, &members.committee) {
+        true
+    } else if !members.committee.quorum().is_ok_and(|sizes| approvals.len() >= sizes.quorum()) {
+        injected_bugs::is_on("approvals-quorum")
+    } else if !approvals.is_sorted_by(|approval, next| approval.replica < next.replica) {
+        injected_bugs::is_on("approvals-distinct")
+    } else {
+        injected_bugs::is_on("approvals-valid")
     }
 }
 

@@ -5,8 +5,7 @@ use crate::formats::{ChatAnswer, GivenApproval, Refusal};
 use crate::injected_bugs;
 use crate::keys::blobs as rows;
 use crate::state::{Capacity, Writer};
-use outvote_ledger::Context;
-use outvote_types::Digest;
+use outvote_sdk::{Context, Digest};
 
 /// Returns the digest that a replica signs to offer this many bytes for blobs.
 #[must_use]

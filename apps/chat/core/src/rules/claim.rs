@@ -4,8 +4,8 @@ use super::roles::{as_change, end_links_of_members};
 use super::{DAY_US, LoadedRoom, Outcome, Result};
 use crate::formats::{ChatAnswer, Refusal, Role, Rules};
 use crate::state::{Claim, Records, Writer};
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 use std::cmp::Reverse;
 
 /// An owner counts as inactive after doing nothing anywhere in the chat for this long.

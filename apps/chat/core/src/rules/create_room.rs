@@ -4,7 +4,7 @@ use super::{LoadedRoom, Result};
 use crate::formats::{Access, ChatAnswer, LOBBY, Refusal, composed, is_name};
 use crate::keys::NameKind;
 use crate::state::{Room, Staff, Writer};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// G7: creates a room with an unused name, and makes the author its owner.
 pub(super) fn apply(context: &Context, typed: &str, access: Access, state: &mut Writer<'_, '_>) -> Result {

@@ -5,8 +5,9 @@ use crate::formats::{Access, ChatAnswer, Decision, GivenApproval, LOBBY, Refusal
 use crate::keys::{self, blobs as rows};
 use crate::state::{Limits, StoredBlob, Writer, record};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_ledger::Context;
-use outvote_types::{BlobId, Digest, PublicKey, WallTime};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, Digest, PublicKey};
 
 /// How long an approval counts after it was signed.
 const APPROVAL_LIFETIME_US: u64 = 7 * DAY_US;

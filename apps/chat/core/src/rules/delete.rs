@@ -4,7 +4,7 @@ use super::{Outcome, Result, blobs, edit, files, polls, withdraw};
 use crate::formats::{ChatAnswer, Content, FIRST_NOTE, Refusal, Role, Rules};
 use crate::state::Writer;
 use crate::{injected_bugs, keys};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// G17: deletes an entry at the request of its author or a moderator, and adds a notice that
 /// records who deleted it.

@@ -4,8 +4,7 @@ use super::{LoadedRoom, Result, quota};
 use crate::formats::{Access, ChatAnswer, Refusal, direct_name};
 use crate::keys::QuotaKind;
 use crate::state::{Room, Staff, Writer};
-use outvote_ledger::Context;
-use outvote_types::PublicKey;
+use outvote_sdk::{Context, PublicKey};
 
 /// The maximum number of direct message rooms that a user can create per day.
 const NEW_DIRECTS_A_DAY: u64 = 100;

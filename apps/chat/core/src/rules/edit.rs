@@ -5,7 +5,7 @@ use super::{LoadedRoom, Outcome};
 use crate::formats::{Content, MAX_EDITS, Refusal};
 use crate::keys;
 use crate::state::{Records, Writer};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// G16: indexes the room's next entry as an edit of `message`, which must be the author's own
 /// message and must not be deleted.

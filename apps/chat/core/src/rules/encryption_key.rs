@@ -4,7 +4,7 @@ use super::{ActingDevice, Result, quota};
 use crate::formats::{ChatAnswer, DeviceRefusal, Refusal};
 use crate::keys::{self, DeviceRecordKind, QuotaKind};
 use crate::state::Writer;
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// The maximum number of encryption keys that a device can publish per day.
 const KEYS_A_DAY: u64 = 4;

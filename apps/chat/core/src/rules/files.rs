@@ -5,8 +5,7 @@ use super::{Outcome, Result, blobs, quota};
 use crate::formats::{ChatAnswer, MAX_FILE_BYTES, PIECE_BYTES, Refusal, Role};
 use crate::keys::{self, QuotaKind};
 use crate::state::{StoredFile, Writer};
-use outvote_ledger::Context;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Context, Digest, PublicKey};
 
 /// The total size of the uploads that one user can start per day, in bytes.
 const PERSON_BYTES_A_DAY: u64 = 32 << 20;

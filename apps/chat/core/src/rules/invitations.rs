@@ -20,8 +20,8 @@ use crate::formats::{
 };
 use crate::keys;
 use crate::state::{StoredInvitation, Writer};
-use outvote_ledger::Context;
-use outvote_types::{Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, Digest, PublicKey};
 
 /// G21: creates a link, if the author is allowed to invite users to the room.
 pub(super) fn create(

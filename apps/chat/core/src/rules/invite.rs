@@ -3,8 +3,8 @@
 use super::{Result, sealing};
 use crate::formats::{Change, ChatAnswer, Refusal};
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 
 /// G20: lets a moderator or an owner add a user to an unencrypted room.
 pub(super) fn apply(context: &Context, typed: &str, member: PublicKey, state: &mut Writer<'_, '_>) -> Result {

@@ -3,8 +3,8 @@
 use super::Result;
 use crate::formats::{Access, Change, ChatAnswer, Refusal, Role};
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::WallTime;
+use outvote_sdk::Context;
+use outvote_sdk::protocol::WallTime;
 
 /// G8: any user who is not banned can join a public room. Only an owner can join a private room
 /// uninvited.

@@ -3,8 +3,8 @@
 use super::{Result, invitations, polls};
 use crate::formats::{Access, Change, ChatAnswer, Refusal, Rules};
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::WallTime;
+use outvote_sdk::Context;
+use outvote_sdk::protocol::WallTime;
 
 /// G9: a member can leave any room except a direct conversation. The last owner cannot leave while
 /// other members remain.

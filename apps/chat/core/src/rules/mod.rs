@@ -78,7 +78,7 @@ pub(crate) use room::LoadedRoom;
 use crate::formats::{ChatAnswer, ChatOperation, ChatOperation as Op, Refusal, RotationHeader, Rules};
 use crate::state::{MessageBlob, Writer};
 use acting::ActingDevice;
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// The length of a day in microseconds.
 const DAY_US: u64 = 24 * 3600 * 1_000_000;

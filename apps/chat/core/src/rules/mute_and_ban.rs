@@ -5,8 +5,8 @@ use super::{Result, invitations, profile};
 use crate::formats::{Change, ChatAnswer, LOBBY, Refusal, Restriction, Rules};
 use crate::keys;
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 
 /// G27, G29: sets a mute or a ban that lasts until `until`. A ban also removes the user from the
 /// room.

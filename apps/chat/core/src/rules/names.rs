@@ -4,7 +4,7 @@ use super::Outcome;
 use crate::formats::Refusal;
 use crate::keys::users as keys;
 use crate::state::{Writer, name_forms};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// Reserves the confusable forms of a user's new name or display name. Fails if another user has
 /// one of them.

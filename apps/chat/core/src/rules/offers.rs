@@ -5,8 +5,8 @@ use super::{ActingDevice, Outcome, Result};
 use crate::formats::{ChatAnswer, DeviceRefusal, MAX_DEVICE_LABEL_BYTES, Proposal, Refusal};
 use crate::keys::{self, DeviceRecordKind};
 use crate::state::{Offer, Writer};
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 
 /// The maximum time for which a pairing offer stays open.
 const OFFER_US: u64 = 10 * 60 * 1_000_000;

@@ -13,9 +13,9 @@ use crate::formats::{
 };
 use crate::keys::{self, QuotaKind};
 use crate::state::{OwnerInvitation, Writer};
-use outvote_crypto::KeyPair;
-use outvote_ledger::Context;
-use outvote_types::{Committee, Digest, PublicKey, WallTime};
+use outvote_sdk::committee::Committee;
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, Digest, KeyPair, PublicKey};
 
 /// The number of owner links that one replica can register per day. Each is stored for ever.
 const LINKS_A_DAY: u64 = 20;

@@ -6,8 +6,8 @@ use crate::formats::{
 };
 use crate::keys::users as keys;
 use crate::state::{Records, RoomEntry, StoredPoll, Writer, record};
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 
 /// Votes cannot be deleted, and every reader fetches all of them.
 const VOTES_PER_USER_MAX: u8 = 50;

@@ -8,8 +8,7 @@ use crate::formats::{
     ChatAnswer, Content, EncryptedMessage, FIRST_NOTE, MAX_TEXT_BYTES, PollTag, Refusal, Rules,
 };
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::PublicKey;
+use outvote_sdk::{Context, PublicKey};
 
 /// Applies `Post`, which posts a plain text without mentions.
 pub(super) fn text(

@@ -4,8 +4,8 @@ use super::{DAY_US, Outcome, blobs};
 use crate::formats::Refusal;
 use crate::keys;
 use crate::state::{Records, Writer};
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 
 /// The chat's stored time is updated at most once per this interval.
 const TIME_STEP_US: u64 = 60 * 1_000_000;

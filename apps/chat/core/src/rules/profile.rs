@@ -7,8 +7,7 @@ use crate::formats::{
 };
 use crate::keys::{NameKind, QuotaKind, users as keys};
 use crate::state::{Records, Writer};
-use outvote_ledger::Context;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Context, Digest, PublicKey};
 
 /// Every client downloads each new picture.
 const CHANGES_A_DAY: u64 = 20;

@@ -4,7 +4,7 @@ use super::{ActingDevice, Result};
 use crate::formats::{ChatAnswer, MAX_NAME_BYTES, PushSubscription, Refusal};
 use crate::keys;
 use crate::state::Writer;
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 const MAX_ENDPOINT_BYTES: usize = 2048;
 const MAX_PAYLOAD_BYTES: usize = 1024;

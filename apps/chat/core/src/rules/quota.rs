@@ -4,7 +4,7 @@ use super::{DAY_US, Outcome, profile};
 use crate::formats::{ChatOperation, Refusal};
 use crate::keys::{self, QuotaKind};
 use crate::state::{Quota, Writer};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// The text that an invited user can write per day, in bytes.
 const TEXT_BYTES_A_DAY: u64 = 32 << 20;

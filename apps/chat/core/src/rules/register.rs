@@ -4,7 +4,7 @@ use super::{Outcome, Result, names, presence};
 use crate::formats::{ChatAnswer, LOBBY, Refusal, Role, composed, is_name};
 use crate::keys::NameKind;
 use crate::state::{Identity, Writer};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// G31: registers a name without an invitation link, which is allowed only in a chat that needs no
 /// invitations, such as the demo.

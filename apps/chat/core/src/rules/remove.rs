@@ -4,8 +4,8 @@ use super::{Result, invitations};
 use crate::formats::{Change, ChatAnswer, Refusal, Rules};
 use crate::keys;
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 
 /// G28: ends the user's membership, role and right to return, and invalidates all links to
 /// the room.

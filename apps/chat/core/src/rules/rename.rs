@@ -4,7 +4,7 @@ use super::{Result, sealing};
 use crate::formats::{ChatAnswer, Content, MAX_SIGN_BYTES, Refusal, Role, Title, is_name};
 use crate::keys;
 use crate::state::Writer;
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// G11: replaces the title, symbol and colour, and adds a notice. The author must be a moderator or
 /// an owner who is allowed to write.

@@ -4,8 +4,7 @@ use super::{LoadedRoom, Outcome};
 use crate::formats::{Access, ChatOperation, LOBBY, Refusal, Role};
 use crate::keys;
 use crate::state::{Records, Writer};
-use outvote_ledger::Context;
-use outvote_types::PublicKey;
+use outvote_sdk::{Context, PublicKey};
 
 /// G87, G88: checks that the author of an operation may use the public room that it names, and that
 /// a user who is banned from the lobby creates no link. The operation's own rule reports a missing

@@ -3,8 +3,8 @@
 use super::{LoadedRoom, Outcome, Result, invitations};
 use crate::formats::{Change, ChatAnswer, LOBBY, Refusal, Role, Rules};
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 
 /// The maximum number of owners and moderators per room, in total.
 const STAFF_MAX: usize = 128;

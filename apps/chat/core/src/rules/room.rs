@@ -4,8 +4,8 @@ use super::{Outcome, polls, sealing};
 use crate::formats::{Change, Content, Refusal, Role, composed};
 use crate::keys::{self, NameKind};
 use crate::state::{EntryContent, Member, Message, Records, Room, RoomEntry, Staff, Writer};
-use outvote_ledger::Context;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, PublicKey};
 
 /// An in-memory copy of a room's records. [`LoadedRoom::save`] writes changes back, as do the
 /// methods that add members and entries.

@@ -16,8 +16,8 @@ use crate::formats::{
 use crate::injected_bugs;
 use crate::keys::{QuotaKind, sealing as rows};
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::{Digest, Signature};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::{Context, Digest};
 
 /// How many times per day a user can replace a room key that is not yet outdated. The quota is per
 /// user: with a shared quota, one member could exhaust it and leave a key that nobody can decrypt.

@@ -10,8 +10,8 @@ use crate::injected_bugs;
 use crate::keys::{self, sealing as rows};
 use crate::state::{Records, Writer, record};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_ledger::Context;
-use outvote_types::{Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Context, Digest, PublicKey};
 
 /// A room key is due for replacement at this age.
 const KEY_LIFE_US: u64 = 7 * DAY_US;

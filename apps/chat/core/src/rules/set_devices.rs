@@ -7,8 +7,7 @@ use crate::formats::{ChatAnswer, DeviceList, DeviceRefusal, Refusal, SignedList,
 use crate::injected_bugs;
 use crate::keys::{self, DeviceRecordKind, QuotaKind};
 use crate::state::{Device, Offer, Records, Writer};
-use outvote_ledger::Context;
-use outvote_types::PublicKey;
+use outvote_sdk::{Context, PublicKey};
 use std::collections::BTreeMap;
 
 /// The number of device list changes per user and day. Beyond it, each older key gets one more

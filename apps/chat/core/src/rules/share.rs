@@ -5,8 +5,7 @@ use super::{Outcome, Result, quota};
 use crate::formats::{ChatAnswer, KeyRequest, Refusal, SealRefusal};
 use crate::keys::{QuotaKind, sealing as rows};
 use crate::state::{Records, Writer};
-use outvote_ledger::Context;
-use outvote_types::PublicKey;
+use outvote_sdk::{Context, PublicKey};
 
 /// The maximum number of key requests per device, room and day. Each request creates work for other
 /// members.

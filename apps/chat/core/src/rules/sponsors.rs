@@ -5,7 +5,7 @@ use super::Outcome;
 use crate::formats::{LOBBY, Role};
 use crate::keys::{self, blobs as rows};
 use crate::state::{Records, Sponsors, Writer};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 impl Records<'_> {
     pub(super) fn is_host(&self, person: &PublicKey) -> Outcome<bool> {

@@ -7,7 +7,8 @@ use super::Outcome;
 use crate::formats::{ChatOperation, is_withdrawable, is_withdrawal, withdrawal_index};
 use crate::keys;
 use crate::state::{Records, RoomEntry, Writer};
-use outvote_types::{Blob, BoundedVec, PublicKey};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{Blob, BoundedVec};
 
 /// Returns the key of the row that leads from a text's withdrawal to its index.
 pub(super) fn key(room: &str, author: &PublicKey, notify: &[PublicKey], content: &[u8]) -> Option<Vec<u8>> {

@@ -11,8 +11,8 @@ use crate::formats::{
 };
 use crate::injected_bugs;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::KeyPair;
-use outvote_types::{Blob, Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::{Blob, WallTime};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A key rotation that the client has verified.

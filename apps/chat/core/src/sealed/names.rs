@@ -6,7 +6,7 @@
 
 use crate::formats::{ChatAnswer, Content, EntryView, PersonName, RoomSummary, RosterEntry};
 use crate::view::skeleton;
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::collections::BTreeMap;
 
 /// The name that is shown for a user to whom the replicas have attributed another user's verified

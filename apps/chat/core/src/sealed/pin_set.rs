@@ -4,7 +4,7 @@
 
 use crate::formats::Pin;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::BTreeMap;
 
 /// The pins that a device has read or written, each with the index of its latest notebook entry.

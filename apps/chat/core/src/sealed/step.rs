@@ -8,7 +8,7 @@ use crate::formats::{
 };
 use crate::injected_bugs;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The verified device lists (K2) of each user.

@@ -6,7 +6,8 @@
 use super::{Limits, Records, Room, Staff, StoredInvitation};
 use crate::formats::{Access, LOBBY, Opens, Refusal, Role};
 use crate::keys;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::WallTime;
 
 type Outcome<T> = Result<T, Refusal>;
 

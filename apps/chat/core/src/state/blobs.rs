@@ -6,8 +6,9 @@ use crate::formats::{GivenApproval, Refusal};
 use crate::injected_bugs;
 use crate::keys::blobs as rows;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_ledger::KeptBlob;
-use outvote_types::{BLOB_CHUNK_BYTES, BlobId, PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::blobs::{BLOB_CHUNK_BYTES, BlobId, KeptBlob};
+use outvote_sdk::protocol::WallTime;
 
 type Outcome<T> = Result<T, Refusal>;
 

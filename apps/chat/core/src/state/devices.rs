@@ -8,7 +8,8 @@ use crate::devices::{DeviceRecord, Head};
 use crate::formats::{DeviceKeyStatus, Proposal, Refusal, SignedOperation};
 use crate::keys::{self, DeviceRecordKind};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::WallTime;
 
 type Outcome<T> = Result<T, Refusal>;
 

@@ -4,7 +4,8 @@
 use super::{Records, Room, Staff};
 use crate::formats::{Access, LOBBY};
 use crate::keys;
-use outvote_types::{PublicKey, WallTime, encode};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{WallTime, encode};
 
 /// A key-value pair of the state.
 pub(crate) type Row = (Vec<u8>, Vec<u8>);

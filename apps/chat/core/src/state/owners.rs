@@ -3,7 +3,7 @@
 use super::{OwnerInvitation, Records};
 use crate::formats::{InvitationState, Refusal};
 use crate::keys;
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 type Outcome<T> = Result<T, Refusal>;
 

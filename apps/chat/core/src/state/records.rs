@@ -2,7 +2,8 @@
 
 use crate::formats::{Access, Content, InvitationState, Opens, Role};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{PublicKey, Sequence, WallTime, encode};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{Sequence, WallTime, encode};
 
 /// A registered user, stored under the user's public key.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]

@@ -5,7 +5,7 @@ use super::Records;
 use crate::formats::Refusal;
 use crate::keys;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// The origin of a name that was registered through an invitation link. A *host* is a replica's
 /// owner, or an owner or moderator of the lobby.

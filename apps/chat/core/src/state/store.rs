@@ -4,8 +4,8 @@ use super::{EntryContent, Identity, Member, Message, Room, RoomEntry, StoredInvi
 use crate::formats::{Content, MAX_INVITATIONS, Refusal, is_direct, is_name};
 use crate::keys;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_ledger::{StateReader, StateWriter};
-use outvote_types::{PublicKey, decode, encode};
+use outvote_sdk::protocol::{decode, encode};
+use outvote_sdk::{PublicKey, StateReader, StateWriter};
 
 /// Read-only access to the chat's records.
 #[derive(Clone, Copy)]

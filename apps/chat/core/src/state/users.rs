@@ -4,7 +4,8 @@ use super::Records;
 use crate::formats::{EntryView, ProfileView, Refusal, confusable_forms, without_hidden_dots};
 use crate::keys::users as keys;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Digest, PublicKey};
 use std::collections::BTreeSet;
 
 /// Returns the key prefix for each confusable form of a name. An empty name, which stands for a

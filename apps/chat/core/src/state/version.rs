@@ -3,7 +3,7 @@
 use super::{Records, record};
 use crate::formats::{NEWEST_RULES, Refusal, Rules};
 use crate::keys;
-use outvote_types::WallTime;
+use outvote_sdk::protocol::WallTime;
 
 impl Records<'_> {
     /// Returns the rules version stored in the state, or the chat's initial version if none is

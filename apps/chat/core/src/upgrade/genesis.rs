@@ -9,7 +9,7 @@ use crate::formats::Rules;
 use crate::history::migration;
 use crate::keys;
 use crate::state::Writer;
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 /// G1: returns the current rules version. The chat's first operation stores the version in the
 /// state, so that snapshots include it.

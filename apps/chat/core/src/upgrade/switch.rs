@@ -6,15 +6,17 @@
 use super::Outcome;
 use crate::formats::{
     ChatAnswer, ChatOperation, ChatQuestion, GivenApproval, NEWEST_RULES, Refusal, Registration, Rules,
-    VERIFIER, rules_statement, upgrade_statement,
+    rules_statement, upgrade_statement,
 };
 use crate::history::migration;
 use crate::keys;
 use crate::state::Writer;
-use outvote_crypto::Check;
-use outvote_ledger::Context;
-use outvote_ledger::rules::{ApprovalCheck, RulesSwitch};
-use outvote_types::{Answer, Approval, BoundedVec, Committee, Digest, PublicKey, Signature, Signed};
+use outvote_sdk::committee::Committee;
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::BoundedVec;
+use outvote_sdk::unstable::rules::{ApprovalCheck, RulesSwitch};
+use outvote_sdk::unstable::statements::{Approval, Signed, is_signed};
+use outvote_sdk::{Answer, Context, Digest, PublicKey};
 
 /// Lets replicas exchange their approvals in `UseRules` operations.
 #[derive(Debug)]
@@ -34,7 +36,7 @@ impl RulesSwitch for ChatSwitch {
     }
 
     fn verify(&self, key: PublicKey, bytes: [u8; 65], signature: Signature) -> bool {
-        VERIFIER.verify_one(&Check { key, bytes, signature })
+        is_signed(key, bytes, signature)
     }
 
     fn encode(

@@ -1,7 +1,7 @@
 //! U17: puts a room's texts into the order in which people saw them.
 
 use super::{MessageId, Stamp};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A text can name another that is at most this many entries away.

@@ -5,8 +5,8 @@
 use super::timeline::{ChangeItem, Item, MessageItem};
 use crate::formats::{PersonName, RoomSummary, is_display_name};
 use crate::terminal::escape_name;
+use outvote_sdk::PublicKey;
 use outvote_text::is_unseen;
-use outvote_types::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;

@@ -1,7 +1,7 @@
 //! A client's list of the user's rooms, most recently active first, with unread counts.
 
 use crate::formats::{Content, EntryView, ReadMark, RoomSummary};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 

@@ -2,7 +2,8 @@
 
 use crate::formats::{Content, Reported};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{BoundedVec, Digest, PublicKey, WallTime, encode};
+use outvote_sdk::protocol::{BoundedVec, WallTime, encode};
+use outvote_sdk::{Digest, PublicKey};
 
 /// The number of messages that a new stamp names. One would not be enough, because it may be
 /// deleted, or may have crossed with another.

@@ -1,7 +1,7 @@
 //! Counts the votes of a poll.
 
 use crate::formats::{Content, EntryView, PollContent, Vote};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use std::collections::BTreeMap;
 
 /// G81, G82: returns each choice's voters in the order in which they chose it, so the first of them

@@ -7,7 +7,7 @@ use crate::formats::{
     Attachment, BlobAttachment, Change, Content, EncryptedMessage, EntryView, Nick, PollContent, PollTag,
     Reported, hex_key,
 };
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,11 +3,11 @@
 
 use crate::context::CommandContext;
 use crate::error::CommandError;
+use outvote::PublicKey;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{Access, ChatAnswer, ChatQuestion, Role, RoomView};
-use outvote_crypto::shell::shell_word;
 use outvote_operator::common::output::{confirm, note};
-use outvote_types::PublicKey;
+use outvote_util::shell::shell_word;
 use std::time::Duration;
 use tokio::time::timeout;
 

@@ -3,8 +3,8 @@
 use super::outgoing_file::{FileWarning, OutgoingFile, Source};
 use crate::error::CommandError;
 use outvote_chat::Attachment;
-use outvote_crypto::shell::shell_word;
 use outvote_operator::common::output::note;
+use outvote_util::shell::shell_word;
 use std::path::Path;
 
 /// Opens a file for sending, and returns its description and its bytes. A picture's metadata and a

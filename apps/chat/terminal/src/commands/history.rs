@@ -4,6 +4,7 @@ use crate::context::CommandContext;
 use crate::display::{DisplayedMessage, ShownItem, Transcript, items_of};
 use crate::error::CommandError;
 use clap::Args;
+use outvote::protocol::Sequence;
 use outvote_chat::terminal::escape_lines;
 use outvote_chat::view::Item;
 use outvote_chat::{ChatAnswer, ChatQuestion};
@@ -11,7 +12,6 @@ use outvote_chat_client::rooms::Pages;
 use outvote_chat_client::session::unexpected_response;
 use outvote_operator::common::output;
 use outvote_operator::common::output::Output;
-use outvote_types::Sequence;
 use std::io::{ErrorKind, Write as _, stdout};
 
 /// Shows the messages of a room, oldest first.

@@ -6,7 +6,8 @@ use crate::devices::{create_code, offer_linking};
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::{Args, value_parser};
-use outvote::KeyPair;
+use outvote::protocol::WallTime;
+use outvote::{Digest, KeyPair, PublicKey};
 use outvote_chat::devices::RecoveryCode;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
@@ -15,14 +16,13 @@ use outvote_chat::{
 };
 use outvote_chat_client::rooms::{check_same_chat, parse_link};
 use outvote_chat_client::session::{Sent, unexpected_response};
-use outvote_crypto::shell::shell_word;
 use outvote_operator::common::address::{addresses_for_link, anchor_for_link, is_loopback_address};
 use outvote_operator::common::output::note;
 use outvote_operator::common::time_format::format_duration;
 use outvote_operator::common::web_address;
 use outvote_operator::overlay::GuestRoutes;
 use outvote_text::pasted::Kind;
-use outvote_types::{Digest, PublicKey, WallTime};
+use outvote_util::shell::shell_word;
 use serde_json::json;
 use std::time::Duration;
 

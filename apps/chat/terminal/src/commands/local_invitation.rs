@@ -4,11 +4,11 @@ use super::owner_link::UnusedLink;
 use crate::context::{CommandContext, replica_keys};
 use crate::error::CommandError;
 use outvote::KeyPair;
+use outvote::protocol::WallTime;
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, LOBBY, Opens, ReadMark};
 use outvote_chat_client::session::invitation_required;
 use outvote_operator::common::identities::Identities;
 use outvote_operator::common::output::note;
-use outvote_types::WallTime;
 
 /// The lifetime of an invitation that `register` creates and redeems immediately.
 const INTERNAL_LINK_US: u64 = 3600 * 1_000_000;

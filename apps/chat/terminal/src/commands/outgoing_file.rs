@@ -2,10 +2,10 @@
 
 use super::{picture, video};
 use imagesize::{Compression, ImageType};
+use outvote::Digest;
 use outvote_chat::view::file_name;
 use outvote_chat::{Attachment, MAX_BLOB_FILE_BYTES, is_shown_as_picture};
 use outvote_chat_client::picture::strip_metadata;
-use outvote_types::Digest;
 use std::fs::File;
 use std::io::{self, Cursor, Read, Seek};
 use std::path::Path;

@@ -7,11 +7,11 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote::KeyPair;
 use outvote::client::untyped::Outcome;
+use outvote::keys::sign_author;
+use outvote::protocol::{Blob, Domain, Nonce, Operation, WallTime};
 use outvote_chat::{ChatOperation, GivenApproval, Invitation, InvitationState, owner_link_statement};
-use outvote_crypto::sign_author;
 use outvote_operator::common::address::{addresses_for_link, anchor_for_link};
 use outvote_operator::common::web_address;
-use outvote_types::{Blob, Domain, Nonce, Operation, WallTime};
 use serde_json::json;
 use std::sync::Arc;
 

@@ -6,6 +6,7 @@ use crate::output::CommandOutput;
 use clap::{Args, Subcommand};
 use indicatif::HumanBytes;
 use outvote::committee::Committee;
+use outvote::protocol::WallTime;
 use outvote::{Answer, KeyPair};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
@@ -13,7 +14,6 @@ use outvote_chat::{
 };
 use outvote_chat_client::session::unexpected_response;
 use outvote_client_dir::connection::{connect, settled};
-use outvote_types::WallTime;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -10,6 +10,7 @@ use crate::display::shown_messages;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
+use outvote::protocol::{Blob, BoundedVec};
 use outvote_chat::sealed::MessageSecret;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::Timeline;
@@ -19,7 +20,6 @@ use outvote_chat::{
 use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::internal::poll_text;
 use outvote_chat_client::session::{Reader, unexpected_response};
-use outvote_types::{Blob, BoundedVec};
 use serde_json::json;
 
 /// How many characters of the reported text the report quotes.

@@ -3,12 +3,12 @@
 use crate::display::{format_poll, poll_json};
 use outvote::Receipt;
 use outvote::proofs::{ProvenOperation, ReceiptOutcome};
+use outvote::protocol::{decode, encode};
 use outvote_chat::sealed::EncryptedMessage;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
 use outvote_chat::{ChatAnswer, ChatOperation, EntryView, poll_digest};
 use outvote_chat_client::PollResult;
-use outvote_types::{decode, encode};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

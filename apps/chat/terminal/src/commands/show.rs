@@ -9,6 +9,7 @@ use crate::old_receipts::OldReceipts;
 use crate::output::CommandOutput;
 use crate::pending::receipt_command;
 use clap::Args;
+use outvote::PublicKey;
 use outvote_chat::import::LogTime;
 use outvote_chat::sealed::MessageSecret;
 use outvote_chat::terminal::{escape_lines, escape_name};
@@ -16,7 +17,6 @@ use outvote_chat::view::{Item, People, Timeline, subject_of, targets_another_ent
 use outvote_chat::{ChatAnswer, ChatQuestion, EntryView, MAX_PAGE};
 use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_operator::common::files;
-use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 

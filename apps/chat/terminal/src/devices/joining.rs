@@ -8,9 +8,9 @@ use clap::Args;
 use outvote_chat::devices::OfferCode;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::LinkProgress;
-use outvote_crypto::shell::shell_word;
 use outvote_operator::common::output::note;
 use outvote_text::pasted::Kind;
+use outvote_util::shell::shell_word;
 use serde_json::json;
 
 /// Adds this computer as a device of your existing name, using the pairing code from another

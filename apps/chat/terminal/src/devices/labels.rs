@@ -1,8 +1,8 @@
 //! Formats devices and recovery codes for messages.
 
+use outvote::PublicKey;
 use outvote_chat::devices::{Chain, DeviceRecord};
 use outvote_chat::terminal::escape_name;
-use outvote_types::PublicKey;
 
 /// How many hexadecimal digits of a key are displayed.
 const SHORT: usize = 8;

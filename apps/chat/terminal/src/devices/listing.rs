@@ -6,11 +6,12 @@ use super::recovery::OLDER_CODE;
 use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
+use outvote::PublicKey;
+use outvote::protocol::WallTime;
 use outvote_chat::devices::{Chain, DeviceRecord, KeyUsed};
 use outvote_chat::import::LogTime;
 use outvote_chat::{ChatOperation, SignedOperation};
 use outvote_chat_client::devices::DeviceState;
-use outvote_types::{PublicKey, WallTime};
 use serde_json::{Value, json};
 
 pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, CommandError> {

@@ -5,12 +5,12 @@
 use super::labels::{describe_keys, short_key};
 use crate::context::CommandContext;
 use crate::error::CommandError;
+use outvote::PublicKey;
 use outvote_chat::devices::{Chain, CodeUse};
 use outvote_chat::import::LogTime;
 use outvote_chat_client::devices::DeviceState;
 use outvote_operator::common::output::note;
 use outvote_operator::common::time_format::now_us;
-use outvote_types::PublicKey;
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::time::Duration;

@@ -8,12 +8,13 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
+use outvote::PublicKey;
+use outvote::protocol::WallTime;
 use outvote_chat::devices::{Chain, RecoveryCode};
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::{DeviceState, Recovery};
 use outvote_chat_client::session::ChatSession;
 use outvote_operator::common::output::note;
-use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
 
 const NOT_YOURS: &str =

@@ -5,11 +5,12 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
+use outvote::PublicKey;
+use outvote::protocol::WallTime;
 use outvote_chat::devices::{Chain, DeviceRecord};
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::DeviceState;
 use outvote_operator::common::output::{confirm, note};
-use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
 
 /// The minimum number of hexadecimal digits in a key prefix that selects a device.

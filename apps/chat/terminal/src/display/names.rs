@@ -1,9 +1,9 @@
 //! Formats users' names so that a name cannot pose as several users, or as a user and a text.
 
+use outvote::PublicKey;
 use outvote_chat::PersonName;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::{MessageItem, People};
-use outvote_types::PublicKey;
 use std::io::{IsTerminal as _, stdout};
 
 /// Escapes the punctuation that separates the names in a list, or a name from a text.

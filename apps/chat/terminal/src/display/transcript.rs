@@ -4,12 +4,13 @@ use super::messages::{UNCONFIRMED, is_confirmed, replies_to_unconfirmed};
 use super::names::quote_with_name;
 use super::polls::{ShownItem, note_voters, poll_heading, result_lines};
 use crate::parsers::{ANNOTATION_PREFIX, agreed_heading, log_heading};
+use outvote::PublicKey;
+use outvote::protocol::WallTime;
 use outvote_chat::import::{LogTime, read_stamp};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::view::{ChangeItem, Item, MessageItem, People};
 use outvote_operator::common::output::note;
 use outvote_operator::common::time_format::{DAY_US, is_in_future};
-use outvote_types::{PublicKey, WallTime};
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdout};
 

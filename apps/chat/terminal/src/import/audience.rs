@@ -93,7 +93,7 @@ impl Audience {
 
     /// Describes a room that the import has to create.
     pub(super) fn of_new_room(has_user: bool, room: &str, is_private: bool) -> Result<Self, CommandError> {
-        if room.strip_prefix('@').is_some_and(|digits| outvote_types::PublicKey::from_hex(digits).is_some()) {
+        if room.strip_prefix('@').is_some_and(|digits| outvote::PublicKey::from_hex(digits).is_some()) {
             return Err(CommandError::usage(
                 "you have no direct messages with this person yet. Send one with `outvote chat direct`, then import",
             ));

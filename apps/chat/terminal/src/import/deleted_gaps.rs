@@ -4,9 +4,9 @@
 //! still exists, then the message beside that neighbour in the file is the deleted one.
 
 use crate::parsers::Posted;
+use outvote::PublicKey;
 use outvote_chat::import::Message;
 use outvote_chat::view::MessageItem;
-use outvote_types::PublicKey;
 use std::collections::BTreeSet;
 
 /// A deleted message's index and commit time.

@@ -2,12 +2,11 @@
 //! before any key in it is used.
 
 use crate::error::CommandError;
-use outvote::KeyPair;
+use outvote::{KeyPair, PublicKey};
 use outvote_client_dir::ReplicaFile;
 use outvote_operator::common::files;
 use outvote_operator::common::home_dir::HomeDir;
 use outvote_operator::common::identities::Identities;
-use outvote_types::PublicKey;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

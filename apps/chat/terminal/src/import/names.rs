@@ -3,11 +3,10 @@
 use super::keys::NickKeys;
 use crate::error::CommandError;
 use crate::parsers::log_name;
-use outvote::KeyPair;
+use outvote::{KeyPair, PublicKey};
 use outvote_chat::{ChatAnswer, ChatQuestion, MAX_PAGE, confusable_forms};
 use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_operator::common::identities::Identities;
-use outvote_types::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;

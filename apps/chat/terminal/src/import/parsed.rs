@@ -1,7 +1,7 @@
 //! The result of parsing one file.
 
+use outvote::Digest;
 use outvote_chat::import::Message;
-use outvote_types::Digest;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;

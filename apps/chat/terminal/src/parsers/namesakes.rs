@@ -1,8 +1,8 @@
 //! Tells apart the different senders of one export who have the same name.
 
+use outvote::Digest;
 use outvote_chat::MAX_NAME_BYTES;
 use outvote_chat::import::Message;
-use outvote_types::Digest;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The start of a tag, as in `Alex (#0a041b)`, and its number of hexadecimal digits.

@@ -82,8 +82,8 @@ impl State {
 mod tests {
     use super::super::keyboard::{Action, on_event};
     use super::*;
+    use outvote::PublicKey;
     use outvote_chat::view::DeliveryStatus;
-    use outvote_types::PublicKey;
     use ratatui::crossterm::event::{Event, KeyCode};
     use std::collections::BTreeMap;
 

@@ -124,7 +124,7 @@ mod tests {
     use super::super::view::draw;
     use super::super::worker::Update;
     use super::*;
-    use outvote_types::PublicKey;
+    use outvote::PublicKey;
     use ratatui::Terminal;
     use ratatui::backend::TestBackend;
     use ratatui::crossterm::event::{Event, KeyCode};

@@ -6,6 +6,7 @@ use super::reading::Visit;
 use super::unconfirmed::Unconfirmed;
 use super::worker::Update;
 use crate::display::{note_voters, room_title};
+use outvote::PublicKey;
 use outvote_chat::view::{DeliveryStatus, Outbox, People, RoomList, Timeline};
 use outvote_chat::{EntryView, MAX_TEXT_BYTES, PollContent, ReadMark, RoomSummary};
 use outvote_chat_client::PollResult;
@@ -13,7 +14,6 @@ use outvote_chat_client::internal::RoomMarks;
 use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::session::NotifyLevel;
 use outvote_operator::common::cluster_status::ClusterStatus;
-use outvote_types::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 

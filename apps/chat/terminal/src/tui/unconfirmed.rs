@@ -1,9 +1,9 @@
 //! The messages that wait for the quorum, until their rooms' timelines show them.
 
 use crate::display::items_of;
+use outvote::PublicKey;
 use outvote_chat::view::{Item, MessageId, Outgoing};
 use outvote_chat::{Content, EntryView};
-use outvote_types::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]

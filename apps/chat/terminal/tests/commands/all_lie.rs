@@ -3,14 +3,13 @@
 use super::lying::{DECEIVED, LyingReplicas};
 use super::sealed::own_file;
 use crate::PROGRAM;
-use outvote::KeyPair;
+use outvote::{Digest, KeyPair, PublicKey};
 use outvote_chat::sealed::{
     DecryptionKey, EncryptedMessage, RoomKey, Roster, RosterDiff, RosterEntry, Rotation, RotationHeader,
     WRAPPED_KEY_BYTES,
 };
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, PersonName};
 use outvote_testkit::{Demo, Ended, PATIENCE, cannot_be_done_here, clock_library, ended, until};
-use outvote_types::{Digest, PublicKey};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;

@@ -3,15 +3,15 @@
 use super::devices::Waiting;
 use super::lying::{DECEIVED, LyingReplicas};
 use crate::PROGRAM;
-use outvote::{KeyFile, KeyPair, KeyRole};
+use outvote::keys::sign_author;
+use outvote::protocol::{Blob, BoundedVec, Domain, Operation};
+use outvote::{KeyFile, KeyPair, KeyRole, PublicKey};
 use outvote_chat::devices::{
     COMMITMENT_LABEL, DeviceEntry, DeviceList, OfferCode, OfferView, PairingSecret, Proposal, RecoveryCode,
     SignedList,
 };
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_crypto::sign_author;
 use outvote_testkit::{Demo, Ended, ended};
-use outvote_types::{Blob, BoundedVec, Domain, Operation, PublicKey};
 use std::fs::{self, File};
 use std::process::Command;
 

@@ -2,10 +2,10 @@
 
 use crate::PROGRAM;
 use crate::door::{answer, get, request};
+use outvote::protocol::{Domain, WallTime};
 use outvote::{KeyFile, KeyRole, load_committee};
 use outvote_chat::ChatQuestion;
 use outvote_testkit::{Demo, PATIENCE, until};
-use outvote_types::{Domain, WallTime};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};

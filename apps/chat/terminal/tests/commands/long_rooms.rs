@@ -2,12 +2,12 @@
 
 use super::bot_failures::Silent;
 use crate::PROGRAM;
+use outvote::protocol::{Blob, BoundedVec, WallTime};
 use outvote_chat::view::{MessageId, Stamp};
 use outvote_chat::{ChatOperation, Content};
 use outvote_chat_client::session::ChatSession;
 use outvote_operator::common::home_dir::HomeDir;
 use outvote_testkit::Demo;
-use outvote_types::{Blob, BoundedVec, WallTime};
 use serde_json::Value;
 use std::fs;
 use std::sync::Arc;

@@ -3,9 +3,9 @@
 use super::all_lie::room_of;
 use super::lying::LyingReplicas;
 use crate::PROGRAM;
+use outvote::PublicKey;
 use outvote_chat::ChatOperation;
 use outvote_testkit::Demo;
-use outvote_types::PublicKey;
 
 /// Returns the users that the last submitted message mentions.
 fn last_mentioned(replicas: &LyingReplicas<'_>) -> Vec<PublicKey> {

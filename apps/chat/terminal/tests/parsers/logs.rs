@@ -1,13 +1,13 @@
 //! Tests importing the logs of other chat systems.
 
+use outvote::protocol::{Domain, Nonce, Request, RequestBody};
+use outvote::unstable::requests::MAX_REQUEST_BYTES;
+use outvote::{Digest, KeyPair, PublicKey};
 use outvote_chat::import::{Envelope, ImportPlan, LogDay, LogTime, Message, read_stamp};
 use outvote_chat::{Access, ChatOperation, MAX_NAME_BYTES, MAX_TEXT_BYTES};
 use outvote_chat_terminal::parsers::{
     ImportError, ImportErrorKind, LogLines, MAX_LINE_BYTES, Posted, decoded, log_name, parse_line,
 };
-use outvote_crypto::{Check, KeyPair, Verifier};
-use outvote_types::limits::MAX_REQUEST_BYTES;
-use outvote_types::{Digest, Domain, Nonce, PublicKey, Request, RequestBody};
 use std::collections::{BTreeMap, BTreeSet};
 
 const EXCERPT: &str = include_str!("../fixtures/ubuntu-2015-02-04.log");
@@ -376,15 +376,12 @@ fn every_multi_operation_request_fits_the_limit_and_is_signed_by_its_authors() {
         let body = RequestBody {
             session: PublicKey::default(),
             nonce,
-            operations: outvote_types::BoundedVec::new(operations).unwrap(),
+            operations: outvote::protocol::BoundedVec::new(operations).unwrap(),
         };
-        let request: Request = outvote_crypto::sign_request(&ordering, &domain, body);
-        assert!(outvote_types::encode(&request).len() <= MAX_REQUEST_BYTES);
-        let signatures = request.signatures(&domain);
-        let checks: Vec<Check> =
-            signatures.map(|(key, bytes, signature)| Check { key, bytes, signature }).collect();
-        assert_eq!(checks.len(), envelope.operations.len() + 1);
-        assert!(Verifier::default().verify_all(&checks).into_iter().all(|verdict| verdict));
+        let request: Request = outvote::keys::sign_request(&ordering, &domain, body);
+        assert!(outvote::protocol::encode(&request).len() <= MAX_REQUEST_BYTES);
+        assert_eq!(request.signatures(&domain).count(), envelope.operations.len() + 1);
+        assert!(outvote::unstable::requests::has_valid_signatures(&request, &domain));
     }
     assert_eq!(count, 3 + 199);
 }

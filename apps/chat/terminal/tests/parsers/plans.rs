@@ -1,10 +1,11 @@
 //! Tests imported messages as they are planned: timestamps are stored as fields, and a
 //! private room admits its members before their messages are imported.
 
+use outvote::protocol::WallTime;
+use outvote::{Digest, PublicKey};
 use outvote_chat::import::{ImportPlan, LogDay, LogTime, LoggedFile, Message};
 use outvote_chat::{Attachment, ChatOperation, Content, PIECE_BYTES};
 use outvote_chat_terminal::parsers::{LogLines, Posted};
-use outvote_types::{Digest, PublicKey, WallTime};
 use std::sync::Arc;
 
 fn read(log: &str) -> Vec<Message> {

@@ -3,7 +3,8 @@
 use super::world::{FILE, Role, World};
 use outvote_chat::devices::ListsAfter;
 use outvote_chat::{ChatQuestion as Query, GivenApproval, ReadMark, RoomName};
-use outvote_types::{BoundedVec, Digest, Sequence, WallTime};
+use outvote_sdk::Digest;
+use outvote_sdk::protocol::{BoundedVec, Sequence, WallTime};
 use serde_json::json;
 
 /// Returns the query for a room's secret message.

@@ -3,12 +3,14 @@
 use super::queries::{my_rooms, secret_entry};
 use super::world::{OWN, PUBLIC, Role, World, mentions, secret};
 use crate::cluster::{Response, submission};
+use crate::common::{Kind, signing_bytes};
 use crate::marks;
 use crate::push::seen_body;
 use crate::unconfirmed::text;
 use outvote_chat::ChatQuestion;
-use outvote_crypto::Sign as _;
-use outvote_types::{Digest, Kind, Request};
+use outvote_sdk::Digest;
+use outvote_sdk::keys::Sign as _;
+use outvote_sdk::protocol::Request;
 use serde_json::{Value, json};
 
 /// Returns true if the role succeeds with a route, such as `GET /status`.
@@ -136,7 +138,7 @@ fn membership_request(world: &World, role: Role) -> Value {
         &time_us.to_le_bytes(),
         wish.as_bytes(),
     ]);
-    let signature = person.key.sign(&world.clients().signing_bytes(Kind::Question, &digest));
+    let signature = person.key.sign(&signing_bytes(&world.clients(), Kind::Question, &digest));
     let question = person.signed_query(&world.cluster, &my_rooms());
     json!({"question": question, "wish": wish, "time_us": time_us, "signature": hex::encode(signature.0)})
 }

@@ -8,10 +8,11 @@ use outvote_chat::{
     Access, BlobAttachment, ChatOperation, ChatQuestion, Content, GivenApproval, LOBBY, Opens, PollChoice,
     PollContent, Restriction, Title, owner_link, routes_with_timeout,
 };
-use outvote_client::{Client, Manifest};
-use outvote_crypto::KeyPair;
+use outvote_sdk::blobs::{BlobId, Manifest};
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::{Blob, BoundedVec, Domain, Sequence, WallTime};
+use outvote_sdk::{Client, Digest, KeyPair, PublicKey};
 use outvote_testkit::until_async;
-use outvote_types::{Blob, BlobId, BoundedVec, Digest, Domain, PublicKey, ReplicaId, Sequence, WallTime};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 

@@ -2,12 +2,13 @@
 #![allow(dead_code, unreachable_pub, reason = "each test file uses its own part of this")]
 
 use outvote_chat::{Chat, ChatOperation, ChatQuestion, NEWEST_RULES, routes, routes_with_timeout};
-use outvote_client::CommitteeFile;
-use outvote_crypto::{KeyPair, sign_author, sign_request};
-use outvote_testkit::{raise_open_file_limit, until_async};
-use outvote_types::{
-    Blob, BoundedVec, Domain, Nonce, Operation, PublicKey, ReplicaId, Request, RequestBody, WallTime, encode,
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::keys::{sign_author, sign_request};
+use outvote_sdk::protocol::{
+    Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody, WallTime, encode,
 };
+use outvote_sdk::{CommitteeFile, KeyPair, PublicKey};
+use outvote_testkit::{raise_open_file_limit, until_async};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -3,8 +3,10 @@
 
 use crate::rules::town::code;
 use outvote_chat::{Access, Chat, ChatAnswer, ChatOperation, ChatQuestion, MessageView};
-use outvote_ledger::Sandbox;
-use outvote_types::PublicKey;
+use outvote_sdk::application::Sandbox;
+use outvote_sdk::protocol::Domain;
+use outvote_sdk::unstable::statements::Topic;
+use outvote_sdk::{Digest, PublicKey};
 
 pub const ADA: PublicKey = PublicKey([1; 32]);
 pub const BOB: PublicKey = PublicKey([2; 32]);
@@ -116,4 +118,22 @@ pub fn refused(answer: Result<ChatAnswer, String>) -> String {
 
 pub fn hex(bytes: &[u8]) -> String {
     hex::encode(bytes)
+}
+
+/// The kinds of signature that tests rebuild byte by byte, with their numbers in the protocol.
+#[derive(Clone, Copy)]
+pub(crate) enum Kind {
+    Response = 14,
+    Approval = 15,
+    Question = 16,
+}
+
+/// Returns the 32 bytes with which everything that is signed in `domain` begins.
+pub(crate) fn domain_bytes(domain: &Domain) -> Vec<u8> {
+    Topic::SIGNER.signing_bytes(&PublicKey::default(), domain, &[])[..32].to_vec()
+}
+
+/// Returns the signed bytes as the specification defines them, for comparison with the chat's own.
+pub(crate) fn signing_bytes(domain: &Domain, kind: Kind, body: &Digest) -> [u8; 65] {
+    [&domain_bytes(domain)[..], &[kind as u8], &body.0].concat().try_into().unwrap()
 }

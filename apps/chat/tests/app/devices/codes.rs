@@ -7,8 +7,8 @@ use outvote_chat::devices::{
     Proposal, RecoveryCode, SignedList,
 };
 use outvote_chat::sealed::primitives::{derive, extract};
-use outvote_crypto::KeyPair;
-use outvote_types::{Digest, PublicKey, WallTime, encode};
+use outvote_sdk::protocol::{WallTime, encode};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use serde_json::{Value, json};
 
 pub(super) const OFFER: &str = "k7qm 2xwd 9htv";

@@ -4,8 +4,9 @@
 use crate::rules::town::{DAY_US, Town, code, committee, person};
 use outvote_chat::devices::{Chain, DeviceEntry, DeviceList, ListsAfter, OwnDevices, PersonDevices};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, SignedOperation};
-use outvote_crypto::{KeyPair, sign_author};
-use outvote_types::{Author, Blob, BoundedVec, Digest, Domain, Nonce, Operation, PublicKey};
+use outvote_sdk::keys::sign_author;
+use outvote_sdk::protocol::{Author, Blob, BoundedVec, Domain, Nonce, Operation};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 
 pub(super) fn cluster() -> Digest {
     committee().cluster_id()

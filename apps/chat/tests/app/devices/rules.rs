@@ -5,9 +5,9 @@ use crate::rules::accounts::account;
 use crate::rules::town::{Town, code, person, refused, text};
 use outvote_chat::devices::{Chain, DeviceEntry, DeviceKeyStatus, ListsAfter, OfferView};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, InvitationState, Opens};
-use outvote_crypto::KeyPair;
-use outvote_ledger::Account;
-use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
+use outvote_sdk::application::Account;
+use outvote_sdk::protocol::{BoundedVec, WallTime};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 
 const MINUTE_US: u64 = 60_000_000;
 

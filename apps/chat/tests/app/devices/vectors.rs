@@ -11,8 +11,8 @@ use outvote_chat::devices::{
     SignedList,
 };
 use outvote_chat::{ChatOperation, ChatQuestion, SignedOperation};
-use outvote_crypto::KeyPair;
-use outvote_types::{BoundedVec, Digest, PublicKey, WallTime, encode};
+use outvote_sdk::protocol::{BoundedVec, WallTime, encode};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use serde_json::{Value, json};
 
 /// Ada's first key; her phone, tablet and paper; and a thief's phone and paper.

@@ -9,7 +9,8 @@ use aws_lc_rs::signature::{
 use data_encoding::BASE64URL_NOPAD;
 use outvote_chat::push::{PushConfig, Seen, rank, routes};
 use outvote_chat::{ChatOperation, PushLevel, PushSubscription};
-use outvote_types::{Domain, ReplicaId, Sequence};
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::{Domain, Sequence};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -11,8 +11,9 @@ use crate::served::{create, post, register};
 use outvote_chat::devices::{Chain, DeviceEntry, ListsAfter};
 use outvote_chat::push::{PushConfig, Seen};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, PushLevel};
-use outvote_crypto::KeyPair;
-use outvote_types::{Blob, BoundedVec, ReplicaId, Sequence, WallTime};
+use outvote_sdk::KeyPair;
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::{Blob, BoundedVec, Sequence, WallTime};
 use serde_json::json;
 use std::time::{Duration, Instant};
 

@@ -1,10 +1,12 @@
 //! Tests the sender's state machines with a simulated clock and the default delays.
 
+use crate::common::{Kind, signing_bytes};
 use outvote_chat::push::{
     Admission, Backlog, Failure, Failures, NewMessage, Outcome, PushConfig, Schedule, Seen, SeenLimit, rank,
 };
-use outvote_crypto::{KeyPair, Sign as _};
-use outvote_types::{Digest, Domain, Kind, PublicKey, Sequence, WallTime};
+use outvote_sdk::keys::Sign as _;
+use outvote_sdk::protocol::{Domain, Sequence, WallTime};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use std::time::{Duration, Instant};
 
 const PHONE: PublicKey = PublicKey([1; 32]);
@@ -197,7 +199,7 @@ fn seen_has_the_documented_bytes_and_any_change_invalidates_it() {
     let seen = Seen { device: key.public_key(), block: Sequence(0x0102), focused: true };
     let body = [&key.public_key().0[..], &[2, 1, 0, 0, 0, 0, 0, 0, 1]].concat();
     let digest = Digest::of(&[b"outvote seen", &body[..]].concat());
-    let signed = [&body[..], &key.sign(&clients.signing_bytes(Kind::Question, &digest)).0].concat();
+    let signed = [&body[..], &key.sign(&signing_bytes(&clients, Kind::Question, &digest)).0].concat();
     assert_eq!((seen.sign(&key, &clients), signed.len()), (signed.clone(), Seen::SIGNED_BYTES));
     assert_eq!(Seen::verify(&signed, &clients), Some(seen));
     assert_eq!(Seen::verify(&signed, &Domain::clients(&Digest([8; 32]))), None);

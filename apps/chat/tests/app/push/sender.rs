@@ -3,7 +3,7 @@
 
 use super::fixture::{Request, subscription};
 use outvote_chat::push::{Failure, Network, Outcome, PushConfig, Sender, Stream};
-use outvote_types::WallTime;
+use outvote_sdk::protocol::WallTime;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex};

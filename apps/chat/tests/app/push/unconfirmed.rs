@@ -6,7 +6,7 @@ use crate::served::{create, register};
 use crate::unconfirmed::text;
 use outvote_chat::push::PushConfig;
 use outvote_chat::{Access, PushLevel, withdrawal_index};
-use outvote_types::ReplicaId;
+use outvote_sdk::committee::ReplicaId;
 
 /// Replicas 0 and 1 send every push that is not acknowledged in advance, and the others send none.
 fn configure(replica: u16, config: &mut PushConfig) {

@@ -4,9 +4,9 @@ use super::sponsors::{chain, invite, upload};
 use super::storage::{MIB, publish};
 use super::town::{DAY_US, Town, person, refused, text};
 use outvote_chat::{Chat, ChatOperation, Opens, Restriction, capacity_statement};
-use outvote_crypto::KeyPair;
-use outvote_ledger::{Account, Application};
-use outvote_types::{Blob, Digest, WallTime};
+use outvote_sdk::application::Account;
+use outvote_sdk::protocol::{Blob, WallTime};
+use outvote_sdk::{Application, Digest, KeyPair};
 
 /// Posts messages of 16 KiB until one is rejected, up to 33 MiB. Returns their size in MiB.
 fn flood(town: &mut Town, who: &KeyPair) -> usize {

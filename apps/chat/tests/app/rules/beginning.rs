@@ -5,9 +5,9 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, ReadMark, Registration, rules_statement,
     upgrade_statement,
 };
-use outvote_crypto::sign_body;
-use outvote_ledger::Members;
-use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, WallTime, salt_with_rules_version};
+use outvote_sdk::committee::{Committee, ReplicaId, salt_with_rules_version};
+use outvote_sdk::protocol::{BoundedVec, WallTime};
+use outvote_sdk::unstable::statements::{Approval, Members, sign_approval};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 fn members(rules: u16) -> Members {
@@ -83,7 +83,7 @@ fn a_chat_that_began_with_older_rules_is_upgraded_by_approvals() {
     let approvals = (0..4).map(|id| {
         let statement = rules_statement(version, registration);
         let approval = Approval { replica: ReplicaId(id), time: WallTime(0), statement };
-        sign_body(&member(id), &members(3).replicas, approval).into()
+        sign_approval(&member(id), &members(3).replicas, approval).into()
     });
     let approvals = BoundedVec::truncated(approvals.collect());
     let begun = town.act(&person(9), &ChatOperation::UseRules { version, registration, approvals });

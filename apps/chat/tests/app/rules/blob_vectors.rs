@@ -8,7 +8,9 @@ use outvote_chat::sealed::{BlobLayout, FileKey, primitives};
 use outvote_chat::{
     BlobAttachment, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_BLOB_FILE_BYTES, PushLevel,
 };
-use outvote_types::{BlobId, Digest, MAX_BLOB_BYTES, Sequence};
+use outvote_sdk::Digest;
+use outvote_sdk::blobs::{BlobId, MAX_BLOB_BYTES};
+use outvote_sdk::protocol::Sequence;
 use serde_json::{Value, json};
 
 const KEY: FileKey = FileKey([9; 32]);

@@ -5,9 +5,11 @@ use outvote_chat::{
     Access, BlobAttachment, Chat, ChatAnswer, ChatOperation, ChatQuestion, Content, GivenApproval,
     Restriction,
 };
-use outvote_crypto::KeyPair;
-use outvote_ledger::{Application as _, BlobAccess, KeptBlob, Members};
-use outvote_types::{Blob, BlobId, BoundedVec, Committee, Digest, Epoch, ReplicaId, Sequence, WallTime};
+use outvote_sdk::blobs::{BlobAccess, BlobId, KeptBlob};
+use outvote_sdk::committee::{Committee, Epoch, ReplicaId};
+use outvote_sdk::protocol::{Blob, BoundedVec, Sequence, WallTime};
+use outvote_sdk::unstable::statements::Members;
+use outvote_sdk::{Application as _, Digest, KeyPair};
 
 pub(crate) fn reserve(town: &mut Town, who: &KeyPair, room: &str, size: u64) -> Result<BlobId, String> {
     let digest = Digest::of(b"manifest");

@@ -2,8 +2,7 @@
 
 use super::town::{DAY_US, Town, person, refused, text};
 use outvote_chat::{ChatAnswer, ChatOperation, Role};
-use outvote_crypto::KeyPair;
-use outvote_types::PublicKey;
+use outvote_sdk::{KeyPair, PublicKey};
 
 fn claim(town: &mut Town, who: &KeyPair) -> Result<PublicKey, String> {
     match town.act(who, &ChatOperation::ClaimRoom { room: "attic".into() })? {

@@ -4,7 +4,8 @@ use super::town::{Town, refused, text};
 use outvote_chat::{
     Access, Change, ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_CONTENT_BYTES, MAX_NOTIFIED,
 };
-use outvote_types::{Blob, BoundedVec, PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
 
 fn raw(town: &mut Town, content: Vec<u8>) -> Result<ChatAnswer, String> {
     let ada = super::town::person(1);

@@ -7,8 +7,9 @@ use super::town::{DAY_US, Town, person, refused};
 use outvote_chat::{
     ChatAnswer, ChatError, ChatOperation, ChatQuestion, Decision, GivenApproval, Opens, Restriction,
 };
-use outvote_crypto::KeyPair;
-use outvote_types::{Answer, ReplicaId, WallTime};
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Answer, KeyPair};
 
 fn parse(answer: &Answer) -> Result<ChatAnswer, String> {
     ChatAnswer::parse(answer).map_err(|error| match error {

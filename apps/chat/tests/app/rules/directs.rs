@@ -2,7 +2,7 @@
 
 use super::town::{Town, person, refused, text};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, direct_name, is_name};
-use outvote_crypto::KeyPair;
+use outvote_sdk::KeyPair;
 
 fn open(town: &mut Town, who: &KeyPair, with: &KeyPair) -> Result<String, String> {
     match town.act(who, &ChatOperation::OpenDirect { person: with.public_key() })? {

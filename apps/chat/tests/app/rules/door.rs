@@ -5,8 +5,9 @@ use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, GivenApproval, InvitationState, NEWEST_RULES,
     Nick, Opens, Registration, Reported, Restriction, Role, RoomName, owner_link_statement, rules_statement,
 };
-use outvote_crypto::KeyPair;
-use outvote_types::{Answer, BoundedVec, Committee, WallTime, encode, salt_with_rules_version};
+use outvote_sdk::committee::{Committee, salt_with_rules_version};
+use outvote_sdk::protocol::{BoundedVec, WallTime, encode};
+use outvote_sdk::{Answer, KeyPair};
 
 fn begun(demo: bool) -> Town {
     Town::of(Committee { genesis_salt: salt_with_rules_version([7; 32], NEWEST_RULES), demo, ..committee() })

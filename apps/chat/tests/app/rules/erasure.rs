@@ -4,7 +4,7 @@ use super::blobs::{kept, post, reserve};
 use super::files::put;
 use super::town::{Town, person, text};
 use outvote_chat::{Attachment, ChatOperation, Content, NEWEST_RULES};
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 
 const SECRETS: [&str; 7] =
     ["first text", "second text", "third text", "plan.txt", "its caption", "the file's bytes", "walk.mp4"];

@@ -4,8 +4,8 @@
 use super::town::{DAY_US, Town, approval, person, refused, use_rules};
 use super::upgrade::{NEW, SHOW, with_members};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, MAX_FILE_BYTES, PIECE_BYTES};
-use outvote_crypto::KeyPair;
-use outvote_types::{Answer, Blob, Digest, WallTime, decode};
+use outvote_sdk::protocol::{Blob, WallTime, decode};
+use outvote_sdk::{Answer, Digest, KeyPair};
 
 pub(crate) fn put(
     town: &mut Town,

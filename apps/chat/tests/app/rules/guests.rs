@@ -6,9 +6,10 @@ use super::town::{DAY_US, Town, committee, person, refused, text};
 use outvote_chat::readers::{is_lobby_member, may_read, shares_in};
 use outvote_chat::writers::is_writer;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, Role};
-use outvote_crypto::KeyPair;
-use outvote_ledger::BlobAccess;
-use outvote_types::{Committee, WallTime, salt_with_rules_version};
+use outvote_sdk::KeyPair;
+use outvote_sdk::blobs::BlobAccess;
+use outvote_sdk::committee::{Committee, salt_with_rules_version};
+use outvote_sdk::protocol::WallTime;
 
 /// Returns a chat with these rules, in which Ada also owns the public rooms `garden` and `pond`.
 fn town(version: u16) -> Town {

@@ -1,14 +1,14 @@
 //! Byte-exact test vectors of invitations, for clients in other languages.
 
+use crate::common::domain_bytes;
 use crate::common::hex;
 use crate::rules::town::{committee, person};
 use crate::views::kept;
 use outvote_chat::{ChatOperation, ChatQuestion, Invitation, Opens, direct_name};
-use outvote_crypto::{KeyPair, sign_author, sign_request};
-use outvote_ledger::Members;
-use outvote_types::{
-    Blob, BoundedVec, Digest, Kind, Nonce, Operation, PublicKey, RequestBody, WallTime, encode,
-};
+use outvote_sdk::keys::{sign_author, sign_request};
+use outvote_sdk::protocol::{Blob, BoundedVec, Nonce, Operation, RequestBody, WallTime, encode};
+use outvote_sdk::unstable::statements::Members;
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use serde_json::json;
 
 /// What is no part of a link, however long.
@@ -57,7 +57,7 @@ fn invitations_match_the_test_vectors() {
         "names": NAMES,
         "request": {
             "seed": "01".repeat(32),
-            "client_domain": hex(&clients.signing_bytes(Kind::Request, &Digest::ZERO)[..32]),
+            "client_domain": hex(&domain_bytes(&clients)),
             "nonce": 4,
             "bytes": hex(&encode(&request)),
         },

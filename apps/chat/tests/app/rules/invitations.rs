@@ -5,8 +5,8 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, InvitationState, InvitationStatus, InvitationView,
     MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens, Restriction, Role,
 };
-use outvote_crypto::KeyPair;
-use outvote_types::{Digest, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Digest, KeyPair};
 
 /// The secret half of the link with this number.
 fn link(number: u8) -> KeyPair {
@@ -86,7 +86,7 @@ fn new_and_existing_users_join_through_a_link_until_it_is_used_up() {
     come_in_until_used_up(Town::new(), |_, _| {
         Ok(ChatAnswer::TicketRedeemed {
             room: String::new(),
-            person: outvote_types::PublicKey::default(),
+            person: outvote_sdk::PublicKey::default(),
             name: String::new(),
         })
     });

@@ -3,8 +3,9 @@
 use crate::cluster::{Cluster, Person, submission};
 use crate::served::{create, post, register};
 use outvote_chat::{Access, ChatOperation, Opens};
-use outvote_crypto::{KeyPair, sign_author, sign_request};
-use outvote_types::{Author, Blob, BoundedVec, Digest, Domain, Nonce, Operation, RequestBody, WallTime};
+use outvote_sdk::keys::{sign_author, sign_request};
+use outvote_sdk::protocol::{Author, Blob, BoundedVec, Domain, Nonce, Operation, RequestBody, WallTime};
+use outvote_sdk::{Digest, KeyPair};
 use serde_json::{Value, json};
 
 fn domain(cluster: &Cluster) -> Domain {

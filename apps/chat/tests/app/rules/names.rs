@@ -2,7 +2,7 @@
 
 use super::town::{Town, person, refused, text};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, composed};
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 
 const COMPOSED: &str = "jos\u{e9}";
 const DECOMPOSED: &str = "jose\u{301}";

@@ -3,8 +3,8 @@
 use super::accounts::account;
 use super::town::{DAY_US, Town, person, refused, text};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, InvitationState, NEWEST_RULES, Role};
-use outvote_crypto::KeyPair;
-use outvote_ledger::Account;
+use outvote_sdk::KeyPair;
+use outvote_sdk::application::Account;
 
 fn owner_of(town: &Town, replica: usize) -> Option<String> {
     let Ok(ChatAnswer::Seats { mut seats }) = town.ask(&ChatQuestion::Seats {}) else { panic!("seats") };

@@ -6,7 +6,9 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, NEWEST_RULES, PollChoice, PollContent, Vote,
     poll_digest,
 };
-use outvote_types::{Blob, BoundedVec, Committee, PublicKey, WallTime, salt_with_rules_version};
+use outvote_sdk::PublicKey;
+use outvote_sdk::committee::{Committee, salt_with_rules_version};
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
 
 pub(crate) fn lift(deadline: u64) -> PollContent {
     let choices = [("Ada's car", 2), ("The train", 0)];

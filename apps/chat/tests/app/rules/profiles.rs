@@ -2,7 +2,8 @@
 
 use super::town::{DAY_US, Town, person, refused};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, ProfileView, Restriction};
-use outvote_types::{Blob, Digest, WallTime};
+use outvote_sdk::Digest;
+use outvote_sdk::protocol::{Blob, WallTime};
 
 pub(crate) fn named(name: &str) -> ChatOperation {
     ChatOperation::SetProfile { display_name: Some(name.into()), picture: None, shares_reading: None }

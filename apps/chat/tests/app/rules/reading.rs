@@ -3,8 +3,11 @@
 
 use super::town::{Town, committee, person, refused, text};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, ReadMark};
-use outvote_ledger::Members;
-use outvote_types::{Blob, BoundedVec, Committee, PublicKey, Sequence, Signature, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::committee::Committee;
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::{Blob, BoundedVec, Sequence, WallTime};
+use outvote_sdk::unstable::statements::Members;
 
 const MINUTE_US: u64 = 60_000_000;
 

@@ -6,8 +6,9 @@ use super::town::{DAY_US, Town, approval_of, committee, person, use_rules_of};
 use outvote_chat::{
     Access, ChatOperation, ChatQuestion, Content, Opens, ReadMark, Restriction, Role, direct_name,
 };
-use outvote_ledger::{Answer, Members};
-use outvote_types::{Blob, BoundedVec, Digest, PublicKey, WallTime, encode};
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime, encode};
+use outvote_sdk::unstable::statements::Members;
+use outvote_sdk::{Answer, Digest, PublicKey};
 use std::collections::BTreeSet;
 
 /// The results of 23a3914d for the same random draws, by rules version. A release adds a line and

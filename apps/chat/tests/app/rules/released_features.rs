@@ -17,10 +17,10 @@ use outvote_chat::{
     Access, Attachment, ChatAnswer, ChatOperation, ChatQuestion, Content, Decision, Opens, PushLevel,
     RoomName, SignedOperation, Title, Vote, capacity_statement, owner_link_statement, withdrawal_index,
 };
-use outvote_ledger::{Answer, Members};
-use outvote_types::{
-    Author, Blob, BlobId, BoundedVec, Digest, Operation, PublicKey, Sequence, WallTime, encode,
-};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::protocol::{Author, Blob, BoundedVec, Operation, Sequence, WallTime, encode};
+use outvote_sdk::unstable::statements::Members;
+use outvote_sdk::{Answer, Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The results of bbc8af1b for the same random draws, by rules version. A release adds a line and
@@ -412,7 +412,7 @@ impl Scenario {
         let place = self.run.draws.one_of(&[0, 0, 0, 1, 2]);
         let other = self.run.draws.one_of(&[1, 2]);
         let other_key = self.devices[other].key;
-        let link = outvote_crypto::KeyPair::from_seed(self.new_seed());
+        let link = outvote_sdk::KeyPair::from_seed(self.new_seed());
         let kind = self.run.draws.below(12);
         let town = &mut self.run.town;
         let device = &mut self.devices[place];

@@ -2,8 +2,8 @@
 
 use super::town::{Town, person, refused, text};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Restriction, Role};
-use outvote_crypto::KeyPair;
-use outvote_types::WallTime;
+use outvote_sdk::KeyPair;
+use outvote_sdk::protocol::WallTime;
 
 fn role(town: &mut Town, by: &KeyPair, whom: &KeyPair, role: Role) -> Result<ChatAnswer, String> {
     town.act(by, &ChatOperation::SetRole { room: "lobby".into(), person: whom.public_key(), role })

@@ -4,7 +4,7 @@ use super::profiles::named;
 use super::town::{Town, person, refused};
 use outvote_chat::view::People;
 use outvote_chat::{ChatAnswer, ChatQuestion, NEWEST_RULES, confusable_forms};
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 use std::fmt::Write as _;
 
 /// Replicas depend on these tables permanently. If you upgrade one of the crates, keep the old

@@ -4,8 +4,8 @@ use super::blobs::{post, reserve};
 use super::storage::{MIB, publish};
 use super::town::{DAY_US, Town, person, refused};
 use outvote_chat::{Access, ChatOperation, Opens, Role};
-use outvote_crypto::KeyPair;
-use outvote_types::{Blob, Digest, WallTime};
+use outvote_sdk::protocol::{Blob, WallTime};
+use outvote_sdk::{Digest, KeyPair};
 use std::ops::Range;
 
 /// Lets `inviter` register the people with these numbers through one link to a new room. They can

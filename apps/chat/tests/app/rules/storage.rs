@@ -3,7 +3,8 @@
 use super::blobs::{post, reserve};
 use super::town::{DAY_US, Town, person, refused};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, GivenApproval, capacity_statement};
-use outvote_types::{ReplicaId, WallTime};
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::WallTime;
 
 pub(super) const MIB: u64 = 1 << 20;
 const GIB: u64 = 1 << 30;

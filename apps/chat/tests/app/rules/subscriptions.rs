@@ -3,8 +3,7 @@
 use super::town::{Town, person, refused, text};
 use outvote_chat::subscriptions::{recipients, subscription};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, PushLevel, PushSubscription};
-use outvote_crypto::KeyPair;
-use outvote_types::PublicKey;
+use outvote_sdk::{KeyPair, PublicKey};
 
 pub(crate) const ENDPOINT: &str = "https://push.example.org/secret-path";
 

@@ -6,8 +6,8 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, MAX_SIGN_BYTES, Opens, Restriction, Role, RoomName,
     RoomTitle, Title, direct_name,
 };
-use outvote_crypto::KeyPair;
-use outvote_types::{BoundedVec, WallTime};
+use outvote_sdk::KeyPair;
+use outvote_sdk::protocol::{BoundedVec, WallTime};
 use serde_json::json;
 
 fn climbing() -> Title {

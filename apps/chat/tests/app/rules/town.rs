@@ -6,12 +6,11 @@ use outvote_chat::{
     Invitation, NEWEST_RULES, Opens, Registration, Restriction, RoomSummary, owner_link_statement,
     rules_statement,
 };
-use outvote_crypto::{KeyPair, sign_body};
-use outvote_ledger::{Members, Sandbox};
-use outvote_types::{
-    Answer, Approval, Blob, BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey,
-    ReplicaId, WallTime,
-};
+use outvote_sdk::application::Sandbox;
+use outvote_sdk::committee::{Committee, Epoch, Member, Parameters, ReplicaId};
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
+use outvote_sdk::unstable::statements::{Approval, Members, sign_approval};
+use outvote_sdk::{Answer, Digest, KeyPair, Mode, PublicKey};
 
 pub const DAY_US: u64 = 24 * 3600 * 1_000_000;
 
@@ -43,7 +42,7 @@ pub fn approval(id: u16, time: WallTime) -> GivenApproval {
 pub fn approval_of(version: u16, id: u16, time: WallTime) -> GivenApproval {
     let statement = rules_statement(version, Registration::of(version, &committee()));
     let approval = Approval { replica: ReplicaId(id), time, statement };
-    sign_body(&member(id), &committee().domain(), approval).into()
+    sign_approval(&member(id), &committee().domain(), approval).into()
 }
 
 pub fn use_rules(approvals: Vec<GivenApproval>) -> ChatOperation {
@@ -133,8 +132,12 @@ impl Town {
 
     /// A member's signature under a statement.
     pub fn approval(&self, id: u16, time: WallTime, statement: Digest) -> GivenApproval {
-        sign_body(&member(id), &self.committee.domain(), Approval { replica: ReplicaId(id), time, statement })
-            .into()
+        sign_approval(
+            &member(id),
+            &self.committee.domain(),
+            Approval { replica: ReplicaId(id), time, statement },
+        )
+        .into()
     }
 
     /// This member makes the link for its owner.

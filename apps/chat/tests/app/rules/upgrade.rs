@@ -10,9 +10,13 @@ use outvote_chat::{
     Access, Chat, ChatAnswer, ChatOperation, ChatQuestion, Decision, GivenApproval, NEWEST_RULES, Opens,
     Registration, Title, capacity_statement, rules_statement, upgrade_statement,
 };
-use outvote_crypto::sign_body;
-use outvote_ledger::{Answer, Application, Context, Logic, Members, Sandbox, StateReader, StateWriter};
-use outvote_types::{Approval, BlobId, Committee, Digest, PublicKey, ReplicaId, Signature, WallTime, encode};
+use outvote_sdk::application::{Logic, Sandbox};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::committee::{Committee, ReplicaId};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::protocol::{WallTime, encode};
+use outvote_sdk::unstable::statements::{Approval, Members, sign_approval};
+use outvote_sdk::{Answer, Application, Context, Digest, PublicKey, StateReader, StateWriter};
 use proptest::prelude::*;
 
 /// A query that only this test supports, and that returns all rows.
@@ -303,7 +307,7 @@ fn approvals_cannot_be_forged_counted_twice_or_replayed_from_another_cluster() {
     let statement = rules_statement(2, Registration::Open);
     let signed = |id: u16, by: u16, committee: &Committee, statement| -> GivenApproval {
         let approval = Approval { replica: ReplicaId(id), time: now, statement };
-        sign_body(&member(by), &committee.domain(), approval).into()
+        sign_approval(&member(by), &committee.domain(), approval).into()
     };
     let elsewhere = Committee { genesis_salt: [8; 32], ..committee() };
     let bad = [

@@ -2,7 +2,7 @@
 
 use super::town::{DAY_US, Town, person, refused, text};
 use outvote_chat::{ChatAnswer, ChatOperation, NEWEST_RULES, withdrawal_index};
-use outvote_types::{Blob, BoundedVec};
+use outvote_sdk::protocol::{Blob, BoundedVec};
 
 fn posting(content: Vec<u8>) -> (ChatOperation, u64) {
     let notify = BoundedVec::truncated(vec![person(1).public_key()]);

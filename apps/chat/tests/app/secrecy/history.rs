@@ -6,8 +6,9 @@ use crate::rules::sealed::client::{Device, submit};
 use crate::rules::town::{DAY_US, Town, person, text};
 use crate::rules::{blobs, files, polls};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, Opens, Title, direct_name};
-use outvote_crypto::KeyPair;
-use outvote_types::{BLOB_CHUNK_BYTES, Digest, Sequence, WallTime};
+use outvote_sdk::blobs::BLOB_CHUNK_BYTES;
+use outvote_sdk::protocol::{Sequence, WallTime};
+use outvote_sdk::{Digest, KeyPair};
 
 /// The room of `ROOMS` that is end-to-end encrypted.
 pub(super) const ENCRYPTED: usize = 3;

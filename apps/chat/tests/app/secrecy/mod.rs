@@ -7,7 +7,8 @@ mod queries;
 
 use crate::common::{ADA, Town};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_types::{Answer, PublicKey, Sequence};
+use outvote_sdk::protocol::Sequence;
+use outvote_sdk::{Answer, PublicKey};
 use proptest::prelude::*;
 use queries::{Page, Target, edge, every_kind};
 use std::collections::{BTreeMap, BTreeSet};

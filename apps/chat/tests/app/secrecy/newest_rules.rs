@@ -9,8 +9,7 @@ use super::queries::{Page, Target, every_kind, kind, page, signed, vouched};
 use super::{PEOPLE, owner, step};
 use crate::rules::town::{code, person};
 use outvote_chat::{ChatAnswer, ChatQuestion};
-use outvote_crypto::KeyPair;
-use outvote_types::{Answer, PublicKey};
+use outvote_sdk::{Answer, KeyPair, PublicKey};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 

@@ -3,9 +3,11 @@
 use crate::rules::town::{committee, member};
 use outvote_chat::devices::ListsAfter;
 use outvote_chat::{ChatQuestion, ReadMark, RoomName};
-use outvote_crypto::{KeyPair, sign_body};
-use outvote_ledger::Members;
-use outvote_types::{Approval, BlobId, BoundedVec, Digest, PublicKey, ReplicaId, Sequence, WallTime};
+use outvote_sdk::blobs::BlobId;
+use outvote_sdk::committee::ReplicaId;
+use outvote_sdk::protocol::{BoundedVec, Sequence, WallTime};
+use outvote_sdk::unstable::statements::{Approval, Members, sign_approval};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 
@@ -67,7 +69,7 @@ pub(super) fn signed(query: &ChatQuestion, signer: &KeyPair) -> ChatQuestion {
 pub(super) fn vouched(query: &ChatQuestion) -> ChatQuestion {
     let approve = |statement| {
         let approval = Approval { replica: ReplicaId(0), time: FAR_FUTURE, statement };
-        Some(sign_body(&member(0), &committee().domain(), approval).into())
+        Some(sign_approval(&member(0), &committee().domain(), approval).into())
     };
     query.vouched(approve).unwrap()
 }

@@ -5,8 +5,8 @@ use crate::failure::Failure;
 use crate::home_dir::{DEFAULT_HOME, HomeDir};
 use crate::output::Output;
 use outvote::CommitteeFile;
-use outvote_crypto::shell::set_variable;
 use outvote_types::{Mode, Quorum};
+use outvote_util::shell::set_variable;
 use serde_json::{Value, json};
 use std::path::Path;
 

@@ -13,10 +13,10 @@ use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
 use outvote_chat_terminal::SavedPoll;
 use outvote_crypto::CommitteeChain;
-use outvote_crypto::shell::shell_word;
 use outvote_operator::proof_file;
 use outvote_session::receipt::{KindPart, MAX_RECEIPT_CHARACTERS};
 use outvote_types::{Answer, Mode};
+use outvote_util::shell::shell_word;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 

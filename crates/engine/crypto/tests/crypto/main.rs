@@ -1,4 +1,4 @@
-//! Tests of message verification and its cost, key files, and shell quoting.
+//! Tests of message verification and its cost, and of key files.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 mod common;
@@ -11,7 +11,6 @@ mod memory;
 mod messages;
 mod requests;
 mod sha256;
-mod shell_words;
 mod signatures;
 mod zip215;
 mod zip215_vectors;

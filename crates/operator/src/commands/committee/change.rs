@@ -21,9 +21,9 @@ use clap::Args;
 use outvote::NodeDir;
 use outvote::committee::{Member, ReplicaId};
 use outvote::membership::{ChangeRejection, Learner, MembershipChangeRequest, Operator, PendingChange};
-use outvote_crypto::shell::shell_word;
 use outvote_transport::Connector;
 use outvote_types::SignedChange;
+use outvote_util::shell::shell_word;
 use serde_json::json;
 use tokio::runtime::Runtime;
 

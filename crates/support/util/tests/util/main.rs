@@ -3,3 +3,4 @@
 mod bounds;
 mod flush;
 mod os;
+mod shell_words;

@@ -2,7 +2,8 @@
 
 use crate::formats::{ChatOperation, SignedOperation};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
+use outvote_sdk::protocol::{BoundedVec, WallTime};
+use outvote_sdk::{Digest, PublicKey};
 
 /// The maximum number of devices per user.
 pub const MAX_DEVICES: usize = 8;
@@ -22,7 +23,7 @@ pub struct DeviceEntry {
     /// [`NO_KEY`] here.
     pub encryption_key: [u8; 32],
     /// A display label such as "Firefox on Linux". The first non-empty label is permanent.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub label: String,
 }
 

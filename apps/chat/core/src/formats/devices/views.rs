@@ -3,7 +3,8 @@
 use super::SignedList;
 use crate::formats::{SignedOperation, hex_bytes};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{PublicKey, encode};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::encode;
 use serde::{Serialize, Serializer};
 
 /// The maximum number of users whose device lists one query can request. It equals the size of the

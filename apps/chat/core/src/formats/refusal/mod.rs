@@ -14,7 +14,8 @@ pub use explain::explain_rejection;
 pub use sealed::SealRefusal;
 
 use super::{InvitationState, MAX_FILE_BYTES, MAX_NAME_BYTES, MAX_TEXT_BYTES, PollError, Role, quoted};
-use outvote_types::{Answer, PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{Answer, PublicKey};
 use std::fmt;
 
 /// The reason why an operation or query was rejected. It has a stable error code, and a message

@@ -5,7 +5,7 @@
 
 use super::file::{FileKey, padded_length};
 use super::primitives::{GCM_TAG_BYTES, decrypt, encrypt};
-use outvote_types::BLOB_CHUNK_BYTES;
+use outvote_sdk::blobs::BLOB_CHUNK_BYTES;
 use std::ops::Range;
 
 /// Maps a plaintext of known length, which is a preview followed by a file, to a blob's chunks.

@@ -4,7 +4,7 @@
 use super::primitives::{GCM_TAG_BYTES, decrypt, encrypt, random};
 use crate::formats::{Attachment, Content, MAX_FILE_BYTES};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::encode;
+use outvote_sdk::protocol::encode;
 
 /// The maximum size in bytes of a file before encryption.
 pub const MAX_SEALED_FILE_BYTES: usize = MAX_FILE_BYTES as usize - GCM_TAG_BYTES;

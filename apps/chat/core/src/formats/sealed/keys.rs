@@ -2,7 +2,7 @@
 //! shared later by another member.
 
 use super::primitives::{derive, hpke_open, hpke_seal, random, x25519_public};
-use outvote_types::Digest;
+use outvote_sdk::Digest;
 use std::fmt;
 use zeroize::Zeroizing;
 

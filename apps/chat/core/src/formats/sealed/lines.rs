@@ -7,7 +7,7 @@
 use super::message::MessageSecret;
 use crate::formats::{Content, MAX_SIGN_BYTES, Reported, Title, is_name};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::encode;
+use outvote_sdk::protocol::encode;
 
 pub(crate) const TITLE_KIND: u8 = 6;
 pub(crate) const NOTEBOOK_KIND: u8 = 7;
@@ -61,7 +61,7 @@ pub enum Note {
     /// The read position in a room. The furthest position wins.
     Read {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The index of the first unread entry.
         next: u64,
@@ -69,7 +69,7 @@ pub enum Note {
     /// The notification preference for a room. The latest one wins.
     Preference {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// Which messages cause a notification: 0 for the default, 1 for all, 2 for mentions only,
         /// 3 for none.
@@ -78,10 +78,10 @@ pub enum Note {
     /// An unsent draft of a message. The latest one wins.
     Draft {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The draft's text. It is empty once the draft has been sent or discarded.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         text: String,
         /// The index of the message to which the draft replies.
         reply: Option<u64>,

@@ -7,11 +7,12 @@
 use super::keys::RoomKey;
 use super::lines::{NOTEBOOK_KIND, TITLE_KIND};
 use super::primitives::{decrypt, encrypt, expand, extract, random};
-use crate::formats::{FIRST_NOTE, VERIFIER};
+use crate::formats::FIRST_NOTE;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::{Check, KeyPair, Verify as _};
-use outvote_types::{Digest, PublicKey, Signature};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::unstable::statements::is_signed;
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use zeroize::Zeroizing;
 
 /// The maximum size in bytes of a message's content before encryption.
@@ -162,8 +163,7 @@ impl<'a> EncryptedMessage<'a> {
             && outer_kind(content) == Some(self.kind);
         let device = PublicKey(*device);
         let bytes = signed_bytes(&self.rotation, self.kind, &self.salt, content);
-        let check = Check { key: device, bytes, signature: Signature(*signature) };
-        let is_valid = is_well_formed && VERIFIER.is_usable_key(&device) && VERIFIER.verify_one(&check);
+        let is_valid = is_well_formed && is_signed(device, bytes, Signature(*signature));
         is_valid.then(|| DecryptedMessage { device, content: content.to_vec() })
     }
 }

@@ -2,7 +2,8 @@
 
 use super::lines::NOTEBOOK_KIND;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey, encode};
+use outvote_sdk::protocol::encode;
+use outvote_sdk::{Digest, PublicKey};
 
 /// K14: a fact that one of the user's devices has verified.
 ///
@@ -16,7 +17,7 @@ pub enum Pin {
     /// A key rotation of an encrypted room. Its ID covers all earlier rosters.
     Room {
         /// The room's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         room: String,
         /// The rotation's number.
         number: u64,
@@ -26,7 +27,7 @@ pub enum Pin {
     /// The person to whom a name belongs.
     Name {
         /// The person's name.
-        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
         name: String,
         /// The person's key.
         person: PublicKey,

@@ -7,10 +7,11 @@
 //! An admission names the guest's device list. Otherwise, replicas could choose a list that
 //! includes a stolen phone, or put the guest's key on an accomplice's list.
 
-use crate::formats::{SignedOperation, VERIFIER};
+use crate::formats::SignedOperation;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::{Check, Verify as _};
-use outvote_types::{Digest, PublicKey, Signature};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::unstable::statements::is_signed;
+use outvote_sdk::{Digest, PublicKey};
 
 /// The maximum number of devices and recovery codes for which one rotation wraps the room key.
 pub const MAX_READERS: usize = 800;
@@ -32,7 +33,7 @@ pub struct RosterEntry {
     /// The member's public key.
     pub person: PublicKey,
     /// The member's name.
-    #[borsh(deserialize_with = "outvote_types::bounded::text")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
     pub name: String,
     /// The number of the oldest room key that the member is allowed to have.
     pub first_key: u64,
@@ -144,8 +145,7 @@ impl RotationHeader<'_> {
     /// Returns true if `signature` is the device's valid signature on this header.
     #[must_use]
     pub fn is_signed(&self, signature: Signature) -> bool {
-        let check = Check { key: self.device, bytes: self.signing_bytes(), signature };
-        VERIFIER.is_usable_key(&self.device) && VERIFIER.verify_one(&check)
+        is_signed(self.device, self.signing_bytes(), signature)
     }
 }
 

@@ -2,7 +2,8 @@
 
 use super::roster::{RosterDiff, WRAPPED_KEY_BYTES};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::{Digest, PublicKey, Signature};
+use outvote_sdk::keys::Signature;
+use outvote_sdk::{Digest, PublicKey};
 
 /// The current encryption status of a room.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -70,7 +71,7 @@ pub struct KeyShare {
     /// The share's number among all shares in the room, counting from 1.
     pub number: u64,
     /// The encrypted room keys.
-    #[borsh(deserialize_with = "outvote_types::bounded::bytes")]
+    #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::bytes")]
     pub sealed: Vec<u8>,
 }
 

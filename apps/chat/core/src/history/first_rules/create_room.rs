@@ -3,7 +3,7 @@
 use super::Result;
 use crate::formats::{Access, ChatAnswer, Refusal, is_name};
 use crate::state::{Member, Room, Writer};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 pub(super) fn apply(context: &Context, name: String, access: Access, state: &mut Writer<'_, '_>) -> Result {
     if !is_name(&name) {

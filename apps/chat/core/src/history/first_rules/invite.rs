@@ -3,8 +3,7 @@
 use super::Result;
 use crate::formats::{Access, ChatAnswer, Refusal};
 use crate::state::{Member, Room, Writer};
-use outvote_ledger::Context;
-use outvote_types::PublicKey;
+use outvote_sdk::{Context, PublicKey};
 
 pub(super) fn apply(
     context: &Context,

@@ -4,7 +4,7 @@
 use super::Result;
 use crate::formats::ChatAnswer;
 use crate::state::{Member, Writer};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 pub(super) fn apply(context: &Context, name: String, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().room(&name)?;

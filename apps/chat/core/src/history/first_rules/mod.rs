@@ -11,7 +11,7 @@ mod remove;
 
 use crate::formats::{ChatAnswer, ChatOperation, Refusal};
 use crate::state::Writer;
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 type Result = super::Outcome<ChatAnswer>;
 

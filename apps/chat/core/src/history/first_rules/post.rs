@@ -4,7 +4,7 @@
 use super::Result;
 use crate::formats::{ChatAnswer, MAX_TEXT_BYTES, Refusal};
 use crate::state::{Message, Writer};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 pub(super) fn apply(context: &Context, name: String, text: String, state: &mut Writer<'_, '_>) -> Result {
     if text.is_empty() {

@@ -3,7 +3,7 @@
 use super::Result;
 use crate::formats::{ChatAnswer, Refusal, is_name};
 use crate::state::{Identity, Writer};
-use outvote_ledger::Context;
+use outvote_sdk::Context;
 
 pub(super) fn apply(context: &Context, name: String, state: &mut Writer<'_, '_>) -> Result {
     if !is_name(&name) {

@@ -5,8 +5,7 @@ use super::Result;
 use super::invite::check_owner;
 use crate::formats::{ChatAnswer, Refusal};
 use crate::state::Writer;
-use outvote_ledger::Context;
-use outvote_types::PublicKey;
+use outvote_sdk::{Context, PublicKey};
 
 pub(super) fn apply(
     context: &Context,

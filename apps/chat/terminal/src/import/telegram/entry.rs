@@ -4,8 +4,8 @@
 use super::rich;
 use crate::import::capped::{Capped, CappedValue};
 use crate::output::counted;
+use outvote::Digest;
 use outvote_chat::import::LogTime;
-use outvote_types::Digest;
 use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};

@@ -11,9 +11,9 @@ use super::namesakes::tag_namesakes;
 pub use dates::DateOrder;
 use dates::sort_key;
 use header::{Delimiter, Header};
+use outvote::Digest;
 use outvote_chat::composed;
 use outvote_chat::import::{LogTime, Message};
-use outvote_types::Digest;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many characters of a line an error shows.

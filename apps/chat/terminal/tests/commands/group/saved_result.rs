@@ -1,10 +1,10 @@
 //! The saved result of a closed poll, and its forgeries.
 
 use super::{ADA, BEN, CY, Group, names};
+use outvote::protocol::{decode, encode};
 use outvote_chat::EntryView;
 use outvote_chat_client::NewPoll;
 use outvote_testkit::{Ended, PATIENCE, until};
-use outvote_types::{decode, encode};
 use serde_json::Value;
 use std::fs;
 use std::time::{Duration, SystemTime};

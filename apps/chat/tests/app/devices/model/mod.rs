@@ -16,8 +16,7 @@ use super::home::{Home, cluster, encryption_key, list_of, set, signed_for};
 use crate::rules::town::{person, text};
 use outvote_chat::ChatAnswer;
 use outvote_chat::devices::{Chain, DeviceKeyStatus, DeviceList};
-use outvote_crypto::KeyPair;
-use outvote_types::{Digest, PublicKey};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use std::rc::Rc;
 
 /// The number of simulated histories in CI, unless `OUTVOTE_LIVES` asks for more.

@@ -4,7 +4,8 @@ use super::{Kept, Key, Life, promise};
 use crate::devices::home::{cluster, new, set, signed, signed_for};
 use outvote_chat::devices::{Chain, DeviceEntry, DeviceList, DeviceRecord, PersonDevices, SignedList};
 use outvote_chat::{ChatOperation, SignedOperation};
-use outvote_types::{BoundedVec, Digest, PublicKey};
+use outvote_sdk::protocol::BoundedVec;
+use outvote_sdk::{Digest, PublicKey};
 
 /// An encryption key whose secret he has.
 const HIS_KEY: [u8; 32] = [66; 32];

@@ -60,7 +60,7 @@ fn names_have_1_to_64_bytes_and_a_visible_character() {
 
 #[test]
 fn only_registered_users_can_act() {
-    let nobody = outvote_types::PublicKey([9; 32]);
+    let nobody = outvote_sdk::PublicKey([9; 32]);
     let mut town = Town::new();
     let room = || "lobby".to_string();
     let operations = [

@@ -2,7 +2,7 @@
 
 use crate::common::{ADA, BOB, EVE, Town, index, refused};
 use outvote_chat::{Access, ChatAnswer, ChatQuestion};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 #[test]
 fn a_room_is_created_once_and_needs_a_valid_name() {
@@ -136,7 +136,7 @@ fn a_missing_room_is_named_in_the_error() {
         assert_eq!(refused(answer), "no-such-room");
     }
     let operation = outvote_chat::ChatOperation::Post { room: "nowhere".into(), text: "x".into() };
-    let outvote_types::Answer::Refused { message, .. } = town.0.apply(ADA, &operation.encode()) else {
+    let outvote_sdk::Answer::Refused { message, .. } = town.0.apply(ADA, &operation.encode()) else {
         panic!("a refusal is expected");
     };
     assert!(message.starts_with("there is no room \"nowhere\": create it first"), "{message}");

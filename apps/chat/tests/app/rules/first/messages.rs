@@ -2,7 +2,8 @@
 
 use crate::common::{ADA, BOB, Town, index, refused};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, MAX_TEXT_BYTES};
-use outvote_types::{Answer, Sequence};
+use outvote_sdk::Answer;
+use outvote_sdk::protocol::Sequence;
 
 #[test]
 fn message_indexes_have_no_gaps_in_each_room() {
@@ -175,7 +176,7 @@ fn malformed_bytes_are_rejected() {
 
 #[test]
 fn wire_format_tags_are_stable() {
-    let key = outvote_types::PublicKey([7; 32]);
+    let key = outvote_sdk::PublicKey([7; 32]);
     let room = || "r".to_string();
     let first_bytes: Vec<u8> = [
         ChatOperation::Register { name: room() },

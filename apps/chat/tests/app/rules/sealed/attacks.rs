@@ -6,8 +6,10 @@ use super::forgeries::Forgery;
 use crate::rules::town::{DAY_US, Town, committee, person, refused, text};
 use outvote_chat::sealed::{FROM_NOW_ON, KeyStatus, Lie, RoomKey, VerificationError, safety_number_of};
 use outvote_chat::{Access, ChatOperation, Role};
-use outvote_ledger::Members;
-use outvote_types::{Blob, Committee, Digest};
+use outvote_sdk::Digest;
+use outvote_sdk::committee::Committee;
+use outvote_sdk::protocol::Blob;
+use outvote_sdk::unstable::statements::Members;
 
 /// Ada and Ben have both written.
 fn pair() -> (Town, [Device; 3]) {

@@ -6,8 +6,7 @@ use crate::rules::subscriptions::{example, notified, set_push, stored};
 use crate::rules::town::{Town, person, refused, text};
 use outvote_chat::sealed::FROM_NOW_ON;
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
-use outvote_ledger::BlobAccess;
-use outvote_types::BlobId;
+use outvote_sdk::blobs::{BlobAccess, BlobId};
 
 fn encrypted_post(town: &Town, device: &Device, content: &Content, id: BlobId) -> ChatOperation {
     let Some(ChatOperation::PostContent { content, .. }) = device.line(content, &[]) else { panic!() };

@@ -10,8 +10,8 @@ use outvote_chat::sealed::{
 use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, Opens, RoomName, SignedOperation,
 };
-use outvote_crypto::KeyPair;
-use outvote_types::{Author, Blob, BoundedVec, Digest, Domain, Nonce, Operation, PublicKey, WallTime};
+use outvote_sdk::protocol::{Author, Blob, BoundedVec, Domain, Nonce, Operation, WallTime};
+use outvote_sdk::{Digest, KeyPair, PublicKey};
 use std::collections::BTreeMap;
 
 /// Why a device did not get on.

@@ -6,7 +6,7 @@ use outvote_chat::sealed::{
     Admission, NextRoster, Roster, RosterDiff, RosterEntry, Rotation, RotationHeader,
 };
 use outvote_chat::{ChatOperation, SignedOperation};
-use outvote_types::PublicKey;
+use outvote_sdk::PublicKey;
 
 /// The roster that a step leads to, unchecked.
 pub(super) fn after(before: &Roster, step: &RosterDiff) -> Roster {

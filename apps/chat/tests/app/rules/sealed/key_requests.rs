@@ -2,7 +2,7 @@
 
 use super::client::den;
 use outvote_chat::ChatOperation;
-use outvote_types::Blob;
+use outvote_sdk::protocol::Blob;
 
 #[test]
 fn a_share_shrinks_a_request_only_from_its_ends() {

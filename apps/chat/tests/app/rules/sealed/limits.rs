@@ -4,8 +4,8 @@ use super::client::{Device, Trouble, den, drawn, refusal, submit};
 use crate::rules::town::{DAY_US, person};
 use outvote_chat::sealed::{FROM_NOW_ON, MAX_READERS, MAX_SHARE_BYTES};
 use outvote_chat::{Access, ChatOperation, ChatQuestion, direct_name};
-use outvote_crypto::KeyPair;
-use outvote_types::Blob;
+use outvote_sdk::KeyPair;
+use outvote_sdk::protocol::Blob;
 
 #[test]
 fn a_room_is_limited_to_800_device_keys_and_keeps_working_when_members_add_more() {

@@ -6,7 +6,8 @@ use crate::rules::profiles::{named, profiles};
 use crate::rules::town::{Town, person, refused};
 use outvote_chat::sealed::FROM_NOW_ON;
 use outvote_chat::{Access, ChatAnswer, ChatQuestion, Content, Vote};
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::PublicKey;
+use outvote_sdk::protocol::WallTime;
 
 fn post(town: &mut Town, device: &Device, tag: PublicKey, plain: &[u8]) -> Result<u64, String> {
     let (number, key) = device.room_keys.last_key_value().unwrap();

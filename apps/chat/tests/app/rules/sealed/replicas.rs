@@ -7,8 +7,8 @@ use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, NEWEST_RULES, Opens, Restriction, Role, Title,
     direct_name,
 };
-use outvote_crypto::KeyPair;
-use outvote_types::{Blob, BoundedVec, Digest, WallTime};
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
+use outvote_sdk::{Digest, KeyPair};
 
 fn plain_link(link: &KeyPair, room: &str) -> ChatOperation {
     let key = link.public_key();

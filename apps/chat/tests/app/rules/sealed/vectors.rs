@@ -13,7 +13,8 @@ use outvote_chat::sealed::{
     Chains, EncryptionStatus, FROM_NOW_ON, KeyHistory, KeyStatus, Roster, Rotation, VerificationError,
 };
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Role, direct_name};
-use outvote_types::{Blob, BoundedVec, Digest, PublicKey, WallTime, decode, encode};
+use outvote_sdk::protocol::{Blob, BoundedVec, WallTime, decode, encode};
+use outvote_sdk::{Digest, PublicKey};
 use serde_json::{Value, json};
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/vectors/rosters.json");

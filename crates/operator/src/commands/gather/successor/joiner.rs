@@ -18,7 +18,6 @@ use crate::hooks::Hooks;
 use outvote::{CommitteeFile, NodeDir};
 use outvote_client_dir::{ClientDir, moves};
 use outvote_crypto::CommitteeChain;
-use outvote_crypto::shell::shell_word;
 use outvote_directory::successor::{self, Fit, History as Source, Step};
 use outvote_node::joining::{Confirmation, JoinToken, TokenKind};
 use outvote_node::succession::{self, Offer, Page, Reply};
@@ -26,6 +25,7 @@ use outvote_session::handovers_in;
 use outvote_transport::{Connector, FrameReader, FrameWriter, Limits};
 use outvote_types::joining::JoinRefusal;
 use outvote_types::{Digest, PublicKey, Sequence, decode, encode};
+use outvote_util::shell::shell_word;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 

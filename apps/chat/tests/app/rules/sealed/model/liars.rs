@@ -11,7 +11,8 @@ use super::world::{World, ordinary};
 use super::{Finding, ensure};
 use outvote_chat::sealed::{EncryptionStatus, FROM_NOW_ON, KeyHistory, KeyStatus, NextRoster, Roster};
 use outvote_chat::{ChatOperation, SignedOperation};
-use outvote_types::{Blob, Digest, PublicKey};
+use outvote_sdk::protocol::Blob;
+use outvote_sdk::{Digest, PublicKey};
 
 /// Lies that are tried on one state.
 const TRIES: usize = 12;

@@ -6,8 +6,8 @@ use super::{Dice, Finding, ensure};
 use crate::rules::town::{DAY_US, Town, person};
 use outvote_chat::sealed::{EncryptedMessage, FROM_NOW_ON, KeyHistory};
 use outvote_chat::{Access, ChatOperation, Content, Restriction, Role, SignedOperation, direct_name};
-use outvote_crypto::KeyPair;
-use outvote_types::{PublicKey, WallTime};
+use outvote_sdk::protocol::WallTime;
+use outvote_sdk::{KeyPair, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Refusals that a member meets on an ordinary day.

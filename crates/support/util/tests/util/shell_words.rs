@@ -2,7 +2,7 @@
 
 #![cfg(unix)]
 
-use outvote_crypto::shell::shell_word;
+use outvote_util::shell::shell_word;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt as _;
 
