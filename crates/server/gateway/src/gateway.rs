@@ -4,8 +4,8 @@
 use crate::error::{disk_full, from_client};
 use axum::http::StatusCode;
 use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, SessionKey, SubmitResult};
-use outvote_crypto::{Check, Sign, Verifier, Verify};
-use outvote_node::{ApiError, NodeDir, NodeHandle, Status};
+use outvote_crypto::{Check, KeyFileError, KeyPair, Sign, Verifier, Verify};
+use outvote_node::{ApiError, NodeDir, NodeError, NodeHandle, Status};
 use outvote_types::disk_budget::has_query;
 use outvote_types::{Domain, Nonce, PublicKey, Request, SequenceOffset, Signature};
 use std::collections::BTreeMap;
@@ -283,12 +283,11 @@ impl Inner {
                 None => builder.connect_timeout(CONNECT_TIMEOUT),
             };
             let mut client = builder.connect().await.map_err(|error| from_client(&error))?;
-            // A replica that has left the committee has deleted its key.
             if self.proves_member_key
-                && let Ok(keys) = NodeDir::new(self.handle.home()).keys()
+                && let Some(key) = consensus_key(self.handle.home())?
             {
                 // The session sends no request, so its nonce is irrelevant.
-                let opening = client.open(Arc::new(keys.consensus), Some(Nonce(1))).await;
+                let opening = client.open(Arc::new(key), Some(Nonce(1))).await;
                 client = opening.map_err(|error| from_client(&error))?;
             }
             *slot = Some(Connected { client, sessions: 0 });
@@ -298,6 +297,20 @@ impl Inner {
         };
         connected.sessions += usize::from(new_session);
         Ok(connected.client.clone())
+    }
+}
+
+/// Loads the replica's consensus key. Returns `None` if it is missing, because a replica that has
+/// left the committee has deleted it.
+fn consensus_key(home: &Path) -> Result<Option<KeyPair>, ApiError> {
+    match NodeDir::new(home).keys() {
+        Ok(keys) => Ok(Some(keys.consensus)),
+        Err(NodeError::Key(KeyFileError::Missing { .. })) => Ok(None),
+        // The cause names a path on the server, which browsers must not learn.
+        Err(_) => Err(ApiError::unavailable(
+            "this replica cannot read its keys",
+            "use another replica. This replica's operator can find the cause with the `doctor` command",
+        )),
     }
 }
 
@@ -348,5 +361,20 @@ impl Drop for PendingGuard {
                 }
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_deleted_key_is_expected_but_a_damaged_one_is_reported() {
+        let home = tempfile::tempdir().unwrap();
+        assert!(matches!(consensus_key(home.path()), Ok(None)));
+        let file = NodeDir::new(home.path()).consensus_key();
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, "not a key").unwrap();
+        assert!(consensus_key(home.path()).is_err_and(|error| error.code() == "unavailable"));
     }
 }
