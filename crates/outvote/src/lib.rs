@@ -149,7 +149,7 @@ pub use {
     peer::Peer,
     proofs::Receipt,
     protocol::Digest,
-    replica::{Node, NodeDir, NodeError, NodeHandle, RunningNode, load_committee},
+    replica::{Node, NodeDir, NodeError, NodeHandle, RunningNode},
     snapshot::Snapshot,
     table::Table,
     testing::Cluster,

@@ -15,10 +15,10 @@ pub use crate::feed::{Feed, FeedError};
 pub use crate::single::{start_single, start_single_with};
 pub use outvote_ledger::InitialState;
 #[cfg(feature = "http")]
-pub use outvote_node::{ApiError, AppRoutes, Route, schema};
+pub use outvote_node::{ApiError, AppRoutes, Route};
 pub use outvote_node::{
     BackupConfig, BatchConfig, BlobConfig, DiskConfig, ExecutedBlock, ExecutedBlocks, ExecutedResult,
     ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig, LogFormat, Network, Node,
     NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig, RecoveryConfig, RunningNode,
-    Settings, Status, Timeouts, load_committee, status,
+    Settings, Status, Timeouts, status,
 };

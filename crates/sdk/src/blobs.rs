@@ -21,7 +21,7 @@ pub use outvote_application::{BlobAccess, KeptBlob};
 pub use outvote_blobs::{Manifest, ManifestBuilder, ManifestError};
 pub use outvote_client::{BlobDownload, BlobError, BlobOptions, BlobUpload};
 pub use outvote_crypto::BlobCertificate;
-pub use outvote_types::{BLOB_CHUNK_BYTES, BlobId, MAX_BLOB_BYTES, ParseBlobIdError};
+pub use outvote_types::{BLOB_CHUNK_BYTES, BlobId, MAX_BLOB_BYTES};
 
 /// Returns true if `certificate` proves that a quorum of the current committee has stored the blob
 /// `id`. Call this in `apply` before you accept a reference to the blob.

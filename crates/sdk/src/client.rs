@@ -38,8 +38,8 @@
 //! blocks without its bytes, as a rejection with the code `withheld`.
 
 pub use crate::typed_client::{
-    CallError, ClientExt, Cursor, Event, ParseCursorError, PendingCommand, Subscription, SubscriptionError,
-    TypedClient, TypedExecution, TypedWatch,
+    CallError, ClientExt, Cursor, Event, PendingCommand, Subscription, SubscriptionError, TypedClient,
+    TypedExecution, TypedWatch,
 };
 #[doc(hidden)]
 pub use crate::typed_client::{decode_output, encode_checked};

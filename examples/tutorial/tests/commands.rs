@@ -170,7 +170,7 @@ async fn dev_serves_the_page_restarts_replicas_and_keeps_its_data() {
     );
     assert!(directory.join("dev-cluster/.gitignore").is_file());
 
-    let committee = outvote::load_committee(&directory.join("dev-cluster/committee.toml")).unwrap();
+    let committee = outvote::read_committee(directory.join("dev-cluster/committee.toml")).unwrap();
     let cluster = committee.committee.cluster_id().to_hex();
     let local = "http://localhost:5173";
     assert!(get_from(local, port, "/types.js").contains(&cluster));

@@ -81,7 +81,7 @@ async fn answer_as_ben(directory: &Path, cluster: &str, stored: &[&str]) {
         .join("replica-0/config/committee.toml");
     // The recording gave Ben this key.
     let key = Arc::new(outvote::KeyPair::from_seed([2; 32]));
-    let builder = Client::builder(outvote::load_committee(&file).unwrap());
+    let builder = Client::builder(outvote::read_committee(&file).unwrap());
     let builder = builder.identity(key).connect_timeout(TIMEOUT);
     let ben = builder.connect().await.unwrap().typed::<Chat>();
     let answer = Command::Send {

@@ -2,7 +2,7 @@
 //! file survives the move to a new cluster.
 
 use crate::PROGRAM;
-use outvote::{Client, KeyPair, load_committee};
+use outvote::{Client, KeyPair, read_committee};
 use outvote_chat::{ChatOperation, PushSubscription};
 use outvote_testkit::{Demo, PATIENCE, Stage, all_reach_each_other, until};
 use std::fs;
@@ -53,7 +53,7 @@ fn start_demo() -> Demo {
 
 /// Adds a member to the lobby whose push endpoint is not allowed.
 fn subscribe_to_unlisted_host(demo: &Demo) {
-    let committee = load_committee(&demo.stage.path("demo/committee.toml")).unwrap();
+    let committee = read_committee(demo.stage.path("demo/committee.toml")).unwrap();
     let subscription = PushSubscription::new("https://127.0.0.1/push".into(), [1; 32], [4; 65], Vec::new());
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         let keys = Arc::new(KeyPair::generate().unwrap());

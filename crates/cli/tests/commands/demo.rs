@@ -163,7 +163,7 @@ fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
 /// Uses the library, because `outvote traitor` would have the demo replace the replica.
 fn make_honest_with_the_same_keys(demo: &Demo, liar: &Value) {
     let liar = outvote::committee::ReplicaId(u16::try_from(liar.as_u64().unwrap()).unwrap());
-    let file = outvote::load_committee(&demo.stage.path("demo/committee.toml")).unwrap();
+    let file = outvote::read_committee(demo.stage.path("demo/committee.toml")).unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let client = runtime.block_on(outvote::Client::builder(file).connect()).unwrap();
     until("the client has reached the liar", PATIENCE, || {

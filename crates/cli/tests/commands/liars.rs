@@ -3,7 +3,7 @@
 
 use crate::PROGRAM;
 use outvote::committee::ReplicaId;
-use outvote::{KeyFile, KeyRole, NodeDir, load_committee};
+use outvote::{KeyFile, KeyRole, NodeDir, read_committee};
 use outvote_testkit::{PATIENCE, Stage, until};
 use outvote_transport::{
     ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind,
@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 /// Replica 0 of a network whose others are away. It says the same of everything that it is asked
 /// about.
 fn liar(stage: &Stage, says: &str) -> (Links, Runtime) {
-    let file = load_committee(&stage.path("net/committee.toml")).unwrap();
+    let file = read_committee(stage.path("net/committee.toml")).unwrap();
     let key = KeyFile::load(&NodeDir::new(stage.path("net/replica-0")).link_key(), KeyRole::Link).unwrap();
     let member = |(id, address): (usize, &String)| PeerAddress {
         link_key: file.committee.members[id].link_key,

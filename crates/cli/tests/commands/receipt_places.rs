@@ -6,7 +6,7 @@ use outvote::keys::sign_request;
 use outvote::protocol::{
     Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody, ResultKind, Sequence,
 };
-use outvote::{Client, KeyPair, load_committee};
+use outvote::{Client, KeyPair, read_committee};
 use outvote_chat::ChatOperation;
 use outvote_testkit::{Demo, all_reach_each_other};
 use serde_json::Value;
@@ -41,7 +41,7 @@ fn the_receipt_of_a_held_message_does_not_claim_that_it_was_posted() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
     demo.done(&["chat", "create", "lobby", "--public"]);
-    let file = load_committee(&demo.stage.path("demo/committee.toml")).unwrap();
+    let file = read_committee(demo.stage.path("demo/committee.toml")).unwrap();
     let clients = Domain::clients(&file.committee.cluster_id());
     let keys = Arc::new(KeyPair::generate().unwrap());
     let said = ChatOperation::Post { room: "lobby".into(), text: "I said it".into() };

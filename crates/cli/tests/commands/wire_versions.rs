@@ -1,7 +1,7 @@
 //! M18: what operators and users are told while replicas run another wire version.
 
 use crate::PROGRAM;
-use outvote::{NodeDir, load_committee};
+use outvote::{NodeDir, read_committee};
 use outvote_testkit::{Running, Stage, all_reach_each_other, until_is};
 use outvote_transport::{LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, WIRE_VERSION, bind};
 use outvote_types::ReplicaId;
@@ -11,7 +11,7 @@ use tokio::runtime::Runtime;
 
 /// Listens at member `id`'s address with this wire version, and with the link key in `home`.
 fn listen(runtime: &Runtime, stage: &Stage, id: u16, home: &str, wire_version: u8) -> Links {
-    let file = load_committee(&stage.path("net/committee.toml")).unwrap();
+    let file = read_committee(stage.path("net/committee.toml")).unwrap();
     let key = LinkKey::new(NodeDir::new(stage.path(home)).keys().unwrap().link);
     let members = file.committee.members.iter().zip(&file.addresses);
     let members =

@@ -241,18 +241,6 @@ impl Client {
         self.submit(Operation { author: None, query: false, payload }).await
     }
 
-    /// Submits each list of operations as one request. All requests are in flight concurrently, and
-    /// their outcomes are returned in order.
-    pub async fn submit_many(&self, requests: Vec<Vec<Operation>>) -> Vec<Result<SubmitResult, ClientError>> {
-        let started: Vec<Submission> =
-            requests.into_iter().map(|operations| self.start(operations)).collect();
-        let mut finished = Vec::with_capacity(started.len());
-        for submission in started {
-            finished.push(submission.finished().await);
-        }
-        finished
-    }
-
     /// Submits the operations as one request with a single signature, without waiting for the
     /// outcome.
     #[must_use]

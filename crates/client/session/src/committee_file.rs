@@ -142,24 +142,11 @@ pub struct CommitteeFile {
 }
 
 impl CommitteeFile {
-    /// Creates the committee file for a new cluster in Byzantine mode.
+    /// Creates the committee file for a new cluster in the given fault tolerance mode.
     ///
     /// # Errors
     /// Fails if there are too few or too many members, if their keys are invalid, or if a
     /// parameter is out of range.
-    pub fn create(
-        members: Vec<MemberEntry>,
-        genesis_salt: [u8; 32],
-        demo: bool,
-        parameters: Parameters,
-    ) -> Result<Self, CommitteeFileError> {
-        Self::create_in(Mode::Byzantine, members, genesis_salt, demo, parameters)
-    }
-
-    /// Creates the committee file for a new cluster in the given fault tolerance mode.
-    ///
-    /// # Errors
-    /// See [`CommitteeFile::create`].
     pub fn create_in(
         mode: Mode,
         members: Vec<MemberEntry>,

@@ -60,6 +60,7 @@ const RETRY_VIEW_TIMEOUTS: u64 = 2;
 
 impl ClientConfig {
     /// Derives the seed from `key`, unless a non-zero seed is already set.
+    #[doc(hidden)]
     #[must_use]
     pub fn seeded_by(mut self, key: &PublicKey) -> Self {
         if self.seed == 0 {
@@ -69,6 +70,7 @@ impl ClientConfig {
     }
 
     /// Clamps the values to the limits that the protocol requires.
+    #[doc(hidden)]
     #[must_use]
     pub fn sane(mut self) -> Self {
         self.in_flight = self.in_flight.clamp(1, NONCE_WINDOW);

@@ -40,6 +40,7 @@ pub struct Outcome {
 
 impl Outcome {
     /// Returns true if the request may have to be paid for.
+    #[doc(hidden)]
     #[must_use]
     pub const fn is_wasteful(&self) -> bool {
         !matches!(self.fate, Fate::Succeeded) || self.request.operations > 0

@@ -92,6 +92,7 @@ impl KeyFile {
     ///
     /// # Errors
     /// Fails in the same cases as [`KeyFile::load`].
+    #[doc(hidden)]
     pub fn load_as(path: &Path, role: KeyRole, us: u32) -> Result<KeyPair, KeyFileError> {
         let io = |doing| move |source| KeyFileError::Io { path: path.into(), doing, source };
         let file = File::open(path).map_err(|source| match source.kind() {

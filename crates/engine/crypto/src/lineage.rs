@@ -91,12 +91,14 @@ impl CommitteeChain {
     }
 
     /// Returns the block on which the current epoch builds.
+    #[doc(hidden)]
     #[must_use]
     pub fn base(&self) -> EpochBase {
         self.base_after(self.proofs.len())
     }
 
     /// Returns the block on which `epoch` builds, if the chain reaches that far.
+    #[doc(hidden)]
     #[must_use]
     pub fn base_of(&self, epoch: Epoch) -> Option<EpochBase> {
         let ended = usize::try_from(epoch.0).ok().filter(|ended| *ended <= self.proofs.len())?;
@@ -119,6 +121,7 @@ impl CommitteeChain {
 
     /// Returns the committee that orders `sequence`, according to the proofs known so far. An
     /// epoch's final block belongs to the epoch that it ends.
+    #[doc(hidden)]
     #[must_use]
     pub fn committee_of_block(&self, sequence: Sequence) -> &Committee {
         &self.committees

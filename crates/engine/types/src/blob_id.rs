@@ -1,5 +1,6 @@
 //! The identifier and the size limits of blobs, which are large values stored outside the log.
 
+use crate::codec::DecodeError;
 use crate::digest::Digest;
 use crate::id::Sequence;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -88,24 +89,22 @@ impl fmt::Debug for BlobId {
     }
 }
 
-/// The error for text that is not a [`BlobId`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a blob ID consists of 88 lower-case hexadecimal digits")]
-#[non_exhaustive]
-pub struct ParseBlobIdError;
-
 impl FromStr for BlobId {
-    type Err = ParseBlobIdError;
+    type Err = DecodeError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let invalid = || DecodeError {
+            expected: "blob ID",
+            reason: "a blob ID consists of 88 lower-case hexadecimal digits".into(),
+        };
         // IDs name files, so each ID has only one spelling.
         let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
         if text.len() != 2 * Self::BYTES || !text.bytes().all(is_digit) {
-            return Err(ParseBlobIdError);
+            return Err(invalid());
         }
-        let sequence = u64::from_str_radix(&text[..16], 16).map_err(|_| ParseBlobIdError)?;
-        let position = u32::from_str_radix(&text[16..24], 16).map_err(|_| ParseBlobIdError)?;
-        let digest = Digest::from_hex(&text[24..]).ok_or(ParseBlobIdError)?;
+        let sequence = u64::from_str_radix(&text[..16], 16).map_err(|_| invalid())?;
+        let position = u32::from_str_radix(&text[16..24], 16).map_err(|_| invalid())?;
+        let digest = Digest::from_hex(&text[24..]).ok_or_else(invalid)?;
         Ok(Self::new(Sequence(sequence), position, digest))
     }
 }

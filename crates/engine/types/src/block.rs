@@ -143,6 +143,7 @@ impl Header {
     }
 
     /// Returns the encoded size of the whole block in bytes, computed from the header alone.
+    #[doc(hidden)]
     #[must_use]
     pub fn block_bytes(&self) -> u64 {
         // C1: all replicas compute the same size, because they check the header's batch references
@@ -153,6 +154,7 @@ impl Header {
     }
 
     /// Returns true if the header carries a membership change, the only allowed use of `control`.
+    #[doc(hidden)]
     #[must_use]
     pub const fn is_change(&self) -> bool {
         self.control.is_some()

@@ -117,12 +117,14 @@ impl Change {
 
     /// H42: returns true if this is a version 2 change. Its block names the state from which the
     /// next committee starts, and the voters check that state (H41).
+    #[doc(hidden)]
     #[must_use]
     pub const fn certifies_state(&self) -> bool {
         self.expires.0 & VERSION_BITS == VERSION_2
     }
 
     /// Returns this change in version 2, which has another ID.
+    #[doc(hidden)]
     #[must_use]
     pub const fn certifying_state(mut self) -> Self {
         self.expires = WallTime((self.expires.0 & !VERSION_BITS) | VERSION_2);
@@ -130,6 +132,7 @@ impl Change {
     }
 
     /// Returns the message that `replica` signs to approve this change.
+    #[doc(hidden)]
     #[must_use]
     pub fn approval_of(&self, replica: ReplicaId) -> ChangeApproval {
         ChangeApproval { change: self.id(), replica }
@@ -137,6 +140,7 @@ impl Change {
 
     /// Returns the bytes that the joining replica with consensus key `key` signs to consent, in the
     /// current committee's signing domain.
+    #[doc(hidden)]
     #[must_use]
     pub fn consent_bytes(&self, present: &Domain, key: &PublicKey) -> [u8; 65] {
         present.signing_bytes(Kind::Consent, &Digest::of_parts(&[&self.id().0, &key.0]))
@@ -146,6 +150,7 @@ impl Change {
     ///
     /// # Errors
     /// Fails if a committee with the quorum sizes `present` may not make this change.
+    #[doc(hidden)]
     pub fn quorum_after(&self, present: Quorum) -> Result<Quorum, ChangeError> {
         let leave = self.leave.len();
         let joining = self.come.len();
@@ -173,6 +178,7 @@ impl Change {
     ///
     /// # Errors
     /// Fails if the committee `present` may not make this change.
+    #[doc(hidden)]
     pub fn members_after(&self, present: &Committee) -> Result<Vec<Member>, ChangeError> {
         self.quorum_after(present.quorum()?)?;
         let mut keys = alloc::collections::BTreeSet::<PublicKey>::new();

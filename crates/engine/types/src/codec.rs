@@ -5,7 +5,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The input is not the canonical encoding of the expected type.
+/// The bytes or the text are not the canonical encoding of the expected type.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not a canonical {expected}: {reason}")]
 pub struct DecodeError {

@@ -99,6 +99,7 @@ impl Default for Parameters {
 
 impl Parameters {
     /// Returns true if leader rotation is enabled.
+    #[doc(hidden)]
     #[must_use]
     pub const fn rotates(&self) -> bool {
         // P12: leader rotation is off unless the committee enables it.
@@ -108,6 +109,7 @@ impl Parameters {
     /// Returns true if a checkpoint is due after the block at `sequence`. `bytes_since` is the
     /// total size ([`crate::Header::block_bytes`]) of the blocks since the last checkpoint,
     /// including this one.
+    #[doc(hidden)]
     #[must_use]
     pub const fn is_checkpoint(&self, sequence: Sequence, bytes_since: u64) -> bool {
         // C1: checkpoints at multiples of C are fixed, so a wrong byte count could only shift the
@@ -220,6 +222,7 @@ impl Committee {
     /// Returns a separate digest for each field that the configuration digest covers, labelled with
     /// its key in the committee file. Two replicas with different committees use this to report
     /// which field differs.
+    #[doc(hidden)]
     #[must_use]
     pub fn parts(&self) -> [(&'static str, Digest); COMMITTEE_PARTS] {
         let Self { genesis_salt, epoch, mode, demo, parameters, members } = self;
@@ -276,6 +279,7 @@ impl Committee {
 
     /// Returns the IDs of members that share a key with an earlier member. A valid committee has
     /// none.
+    #[doc(hidden)]
     #[must_use]
     pub fn duplicates(&self) -> Vec<ReplicaId> {
         let mut seen = alloc::collections::BTreeSet::new();

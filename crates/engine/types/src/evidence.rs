@@ -91,6 +91,7 @@ impl Evidence {
     /// depends only on the signed bytes and the committee.
     ///
     /// The caller must verify the signatures, using `outvote-crypto`.
+    #[doc(hidden)]
     #[must_use]
     pub fn charge(&self, quorum: Quorum, epoch: Epoch) -> Option<Charge> {
         // X1, X2: decide from the signed bytes alone. "Same slot" means the same epoch (part of the

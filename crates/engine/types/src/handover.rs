@@ -54,6 +54,7 @@ impl SequenceOffset {
     /// Returns the timestamp that the application sees for a block. This is the block's own
     /// timestamp, unless the new cluster's clocks are behind the old one's. The result increases
     /// with every block, even across a handover.
+    #[doc(hidden)]
     #[must_use]
     pub fn time_of(&self, block: Sequence, time: WallTime) -> WallTime {
         if self.sequence.0 == 0 { time } else { time.max(self.time.plus(block.0)) }
@@ -121,6 +122,7 @@ pub struct MigrationCertificate {
 impl MigrationCertificate {
     /// Returns the message that the successor key signs, in the old committee's signing domain, to
     /// designate `successor`.
+    #[doc(hidden)]
     #[must_use]
     pub fn naming(successor: &Committee) -> Approval {
         let statement = Digest::of_parts(&[b"outvote/named", &successor.cluster_id().0]);

@@ -61,7 +61,7 @@ pub mod view_change;
 pub mod vote;
 
 pub use approval::Approval;
-pub use blob_id::{BLOB_CHUNK_BYTES, BlobId, MAX_BLOB_BYTES, ParseBlobIdError};
+pub use blob_id::{BLOB_CHUNK_BYTES, BlobId, MAX_BLOB_BYTES};
 pub use block::{Batch, BatchRef, Block, Header, SignedHeader};
 pub use bounded::{Blob, BoundedVec};
 pub use change::{Change, ChangeApproval, ChangeError, SignedChange};

@@ -35,6 +35,7 @@ pub enum ResultKind {
 impl ResultKind {
     /// E6, E9: returns true if the request was deferred without changing its session, so that it
     /// may be ordered again and executed later.
+    #[doc(hidden)]
     #[must_use]
     pub fn is_put_off(self, answer: &Answer) -> bool {
         match self {
@@ -46,6 +47,7 @@ impl ResultKind {
 
     /// E2: returns true if this is the request's final result. At most one request per nonce ever
     /// gets a final result.
+    #[doc(hidden)]
     #[must_use]
     pub fn is_end(self, answer: &Answer) -> bool {
         matches!(self, Self::Applied | Self::Refused) && !self.is_put_off(answer)
@@ -94,6 +96,7 @@ impl Answer {
 
     /// E9: returns the rejection for a request that exceeds the rate limit on new sessions. The
     /// session is unchanged, so the client may resend the same request.
+    #[doc(hidden)]
     #[must_use]
     pub fn too_many_new_sessions() -> Self {
         let [code, message] = TOO_MANY_NEW_SESSIONS;

@@ -5,12 +5,14 @@
 //! kind binds it to a message type. A message's ID is the digest of its canonical body and never
 //! includes the signature.
 
+use crate::codec::DecodeError;
 use crate::digest::{Digest, compare};
 use crate::id::{Epoch, ReplicaId};
 use alloc::string::String;
 use borsh::{BorshDeserialize, BorshSerialize};
 use core::cmp::Ordering;
 use core::fmt;
+use core::str::FromStr;
 
 /// The 32 bytes of an Ed25519 public key. This type does not check that they are a valid curve
 /// point; `outvote-crypto` does.
@@ -42,6 +44,17 @@ impl PublicKey {
     #[must_use]
     pub fn from_hex(text: &str) -> Option<Self> {
         Digest::from_hex(text).map(|digest| Self(digest.0))
+    }
+}
+
+impl FromStr for PublicKey {
+    type Err = DecodeError;
+
+    fn from_str(text: &str) -> Result<Self, DecodeError> {
+        Self::from_hex(text).ok_or_else(|| DecodeError {
+            expected: "public key",
+            reason: "a public key consists of 64 hexadecimal digits".into(),
+        })
     }
 }
 

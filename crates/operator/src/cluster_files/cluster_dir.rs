@@ -320,14 +320,14 @@ impl ClusterDir {
         let is_moved = |(home, wanted): (&PathBuf, &ListenAddresses)| {
             configured_addresses(home).is_ok_and(|configured| configured != *wanted)
         };
-        if outvote::load_committee(&path)?.committee.demo
+        if outvote_node::load_committee(&path)?.committee.demo
             && self.homes().iter().zip(listen_addrs).any(is_moved)
         {
             // The first committee lacks the replicas that have joined since.
             path = ClientDir::new(&self.root).committee_path()?;
             self.forget_announced_addresses(listen_addrs)?;
         }
-        let mut file = outvote::load_committee(&path)?;
+        let mut file = outvote_node::load_committee(&path)?;
         let text = committee_text(&path)?;
         let lineage = lineage_at(&path)?;
         let members = self.member_dirs(&file);

@@ -5,9 +5,9 @@ use crate::common::home_dir::{no_committee_hint, whole_cluster_hint};
 use crate::common::output::note;
 use crate::common::program_name;
 use outvote::client::{ClientError, OutboxError};
-use outvote::load_committee;
 use outvote::setup::SetupError;
 use outvote_client_dir::Error;
+use outvote_node::load_committee;
 use outvote_util::shell::shell_word;
 use std::fmt::Display;
 

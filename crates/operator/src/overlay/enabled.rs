@@ -148,7 +148,7 @@ fn replica_endpoint(
 /// Creates the endpoint of an embedded replica.
 pub(crate) fn replica_overlay(home: &NodeDir, node: &NodeSettings) -> Result<Arc<dyn Overlay>, Failure> {
     check_section(node, &home.config())?;
-    let file = outvote::load_committee(&home.present_committee())?;
+    let file = outvote_node::load_committee(&home.present_committee())?;
     Ok(replica_endpoint(home, node, &home.keys()?.link, &file)?)
 }
 

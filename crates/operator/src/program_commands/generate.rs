@@ -24,8 +24,8 @@ const DEV_MARK: &str = "// This module is for a development cluster, and `dev` r
 /// committee file of the development cluster, whose modules had no mark before release 0.2.
 pub(super) fn is_deployed(path: &Path, own: &Path) -> bool {
     let Ok(text) = fs::read_to_string(path) else { return false };
-    let is_own =
-        outvote::load_committee(own).is_ok_and(|own| text.contains(&own.committee.config_digest().to_hex()));
+    let is_own = outvote_node::load_committee(own)
+        .is_ok_and(|own| text.contains(&own.committee.config_digest().to_hex()));
     text.contains("\nexport const cluster") && !text.contains(DEV_MARK) && !is_own
 }
 
@@ -73,7 +73,8 @@ impl Generate {
         let mut files = [(&file, module(&schema, dates)), (&declarations_file, declarations(&schema, dates))];
         if let Some(path) = committee {
             // The cluster's ID would name the first committee, which may be the founder alone.
-            let id = outvote::load_committee(&newest_committee(path))?.committee.config_digest().to_hex();
+            let id =
+                outvote_node::load_committee(&newest_committee(path))?.committee.config_digest().to_hex();
             files[0].1 += &["\nexport const cluster = '", &id, "';\n"].concat();
             if is_for_dev {
                 files[0].1 += &[DEV_MARK, "\n"].concat();

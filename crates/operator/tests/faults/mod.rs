@@ -262,7 +262,7 @@ impl Net {
     }
 
     fn connect(&self, key: KeyPair) -> impl Future<Output = Client> + use<> {
-        let committee = outvote::load_committee(&self.path("net/committee.toml")).unwrap();
+        let committee = outvote::read_committee(self.path("net/committee.toml")).unwrap();
         let builder = Client::builder(committee).identity(Arc::new(key));
         async { builder.connect_timeout(TIMEOUT).execute_timeout(Duration::MAX).connect().await.unwrap() }
     }

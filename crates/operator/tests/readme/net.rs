@@ -76,7 +76,7 @@ impl Net {
 
     /// Connects with a new key, which its queries prove as those of a typed client do.
     pub(crate) fn new_user(&self) -> impl Future<Output = Client> + use<> {
-        let committee = outvote::load_committee(&self.directory.join("net/committee.toml")).unwrap();
+        let committee = outvote::read_committee(self.directory.join("net/committee.toml")).unwrap();
         let builder = Client::builder(committee).identity(Arc::new(KeyPair::generate().unwrap()));
         async {
             builder.connect_timeout(TIMEOUT).execute_timeout(TIMEOUT).connect().await.unwrap().as_caller()

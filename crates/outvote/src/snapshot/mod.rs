@@ -7,9 +7,11 @@ mod error;
 mod members;
 mod saving;
 
-pub use consent::Consent;
+#[doc(hidden)]
+pub mod steps;
+
 pub use error::SnapshotError;
-pub use saving::SnapshotWriter;
+use saving::SnapshotWriter;
 
 use crate::cluster::salt;
 use blobs::{Listed, Sources, find_missing, open_store};
@@ -160,7 +162,7 @@ impl Snapshot {
         self.blobs.iter().map(|(_, size)| size).sum()
     }
 
-    /// Returns the number of missing blobs that the [`SnapshotWriter`] of this value left out.
+    /// Returns the number of missing blobs that were left out when this value was saved.
     #[doc(hidden)]
     #[must_use]
     pub const fn skipped_blobs(&self) -> usize {

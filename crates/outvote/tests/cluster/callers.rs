@@ -293,10 +293,9 @@ async fn only_a_files_owner_transfers_it_and_every_private_request_is_salted() {
     let key = key();
     let ben = connect(cluster.committee(), &key).await;
     let operations = request(&cluster, &key, 1, &command).body.operations.to_vec();
-    for finished in
-        ben.untyped().submit_many(vec![operations.clone(); usize::try_from(window).unwrap()]).await
-    {
-        settled(ben.untyped(), finished.unwrap()).await;
+    let started: Vec<_> = (0..window).map(|_| ben.untyped().start(operations.clone())).collect();
+    for submission in started {
+        settled(ben.untyped(), submission.finished().await.unwrap()).await;
     }
     let last = settled(ben.untyped(), ben.untyped().start(operations).finished().await.unwrap()).await;
     let Outcome::Committed(last) = last.outcome else { panic!("{last:?}") };

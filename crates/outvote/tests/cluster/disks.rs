@@ -251,7 +251,14 @@ pub(crate) fn other_committee(cluster: &Cluster, demo: bool) -> CommitteeFile {
     let members = ours.committee.members.iter().zip(&ours.addresses);
     let members =
         members.map(|(member, address)| MemberEntry { member: *member, address: address.clone() }).collect();
-    CommitteeFile::create(members, [7; 32], demo, outvote_types::Parameters::default()).expect("a committee")
+    CommitteeFile::create_in(
+        outvote::Mode::Byzantine,
+        members,
+        [7; 32],
+        demo,
+        outvote_types::Parameters::default(),
+    )
+    .expect("a committee")
 }
 
 // Data from one cluster is invalid in another, even if the keys are the same.

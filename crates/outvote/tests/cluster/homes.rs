@@ -42,7 +42,9 @@ fn home(folder: &TempDir) -> NodeDir {
     let addressed =
         |(id, member): (usize, Member)| MemberEntry { member, address: format!("127.0.0.1:{}", 1 + id) };
     let members = [own].into_iter().chain(others).enumerate().map(addressed).collect();
-    let committee = CommitteeFile::create(members, [1; 32], false, Parameters::default()).unwrap();
+    let committee =
+        CommitteeFile::create_in(outvote::Mode::Byzantine, members, [1; 32], false, Parameters::default())
+            .unwrap();
     std::fs::write(home.committee(), committee.to_toml()).unwrap();
     home
 }

@@ -4,7 +4,7 @@ use crate::support::count_up;
 use outvote::application::Logic;
 use outvote::protocol::{Sequence, WallTime};
 use outvote::replica::start_single;
-use outvote::snapshot::{SnapshotError, SnapshotWriter};
+use outvote::snapshot::{SnapshotError, steps::SnapshotWriter};
 use outvote::{Answer, Application, Context, NodeDir, Snapshot, StateReader, StateWriter};
 use outvote_blobs::{BlobStore, Manifest};
 use outvote_ledger::KeptBlob;

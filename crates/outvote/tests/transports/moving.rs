@@ -46,7 +46,7 @@ async fn four_replicas_that_have_all_moved_find_each_other_and_remember_the_anno
     for (index, address) in addresses.iter().enumerate() {
         peers.handle(index).announce_address(address, None).unwrap();
     }
-    let saved = |index| outvote::load_committee(&peers.home(index).present_committee()).unwrap().addresses;
+    let saved = |index| outvote::read_committee(peers.home(index).present_committee()).unwrap().addresses;
     until("all replicas have saved the new addresses", || (0..4).all(|index| saved(index) == addresses))
         .await;
     peers.stop_all().await;

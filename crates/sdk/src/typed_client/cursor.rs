@@ -1,7 +1,7 @@
 //! A storable position in a cluster's stream of commands.
 
 use outvote_client::Client;
-use outvote_types::{Digest, Sequence};
+use outvote_types::{DecodeError, Digest, Sequence};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -75,16 +75,10 @@ impl fmt::Display for Cursor {
     }
 }
 
-/// The text is not a [`Cursor`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the text is not a cursor; pass the exact text that `Cursor::to_string` returned")]
-#[non_exhaustive]
-pub struct ParseCursorError;
-
 impl FromStr for Cursor {
-    type Err = ParseCursorError;
+    type Err = DecodeError;
 
-    fn from_str(text: &str) -> Result<Self, ParseCursorError> {
+    fn from_str(text: &str) -> Result<Self, DecodeError> {
         let parse = || {
             let (sequence, rest) = text.split_once('-')?;
             let (position, cluster) = rest.split_once('-').filter(|(_, cluster)| cluster.len() == 16)?;
@@ -94,7 +88,10 @@ impl FromStr for Cursor {
                 cluster: u64::from_str_radix(cluster, 16).ok()?,
             })
         };
-        parse().ok_or(ParseCursorError)
+        parse().ok_or_else(|| DecodeError {
+            expected: "cursor",
+            reason: "pass the exact text that `Cursor::to_string` returned".into(),
+        })
     }
 }
 
@@ -105,9 +102,9 @@ impl From<Cursor> for String {
 }
 
 impl TryFrom<String> for Cursor {
-    type Error = ParseCursorError;
+    type Error = DecodeError;
 
-    fn try_from(text: String) -> Result<Self, ParseCursorError> {
+    fn try_from(text: String) -> Result<Self, DecodeError> {
         text.parse()
     }
 }

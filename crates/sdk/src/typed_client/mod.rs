@@ -9,7 +9,7 @@ mod results;
 mod subscription;
 mod watch;
 
-pub use cursor::{Cursor, ParseCursorError};
+pub use cursor::Cursor;
 pub use error::CallError;
 pub use execute::{PendingCommand, TypedExecution};
 pub use proof::ProvenResponse;

@@ -147,6 +147,7 @@ impl Operator {
     }
 
     /// Connects to an address and returns the link key of the replica that answers there.
+    #[doc(hidden)]
     pub async fn link_key_at(address: &str) -> Option<PublicKey> {
         probe(&Connector::default(), address).await
     }

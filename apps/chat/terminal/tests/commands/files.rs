@@ -3,7 +3,7 @@
 use crate::PROGRAM;
 use crate::door::{answer, get, request};
 use outvote::protocol::{Domain, WallTime};
-use outvote::{KeyFile, KeyRole, load_committee};
+use outvote::{KeyFile, KeyRole, read_committee};
 use outvote_chat::ChatQuestion;
 use outvote_testkit::{Demo, PATIENCE, until};
 use serde_json::Value;
@@ -74,7 +74,7 @@ fn storage(demo: &Demo) -> Value {
 /// Requests a blob's first chunk with Ben's signature, and returns the HTTP status.
 fn chunk_status(demo: &Demo, id: &str) -> u16 {
     let ben = KeyFile::load(&demo.stage.path("demo/client/identities/ben.key"), KeyRole::Client).unwrap();
-    let cluster = load_committee(&demo.stage.path("demo/committee.toml")).unwrap().committee.cluster_id();
+    let cluster = read_committee(demo.stage.path("demo/committee.toml")).unwrap().committee.cluster_id();
     let query = ChatQuestion::Blob { id: id.parse().unwrap() };
     let signed = query.signed(&ben, &Domain::clients(&cluster), WallTime(u64::MAX));
     let header = format!("Authorization: Query {}\r\n", hex::encode(signed.encode()));

@@ -7,7 +7,7 @@
 #![allow(dead_code, reason = "each test file uses its part")]
 
 use outvote::committee::ReplicaId;
-use outvote::{CommitteeFile, KeyFile, KeyPair, KeyRole, NodeDir, load_committee};
+use outvote::{CommitteeFile, KeyFile, KeyPair, KeyRole, NodeDir, read_committee};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_crypto::sign_body;
 use outvote_testkit::{Demo, Ended};
@@ -53,7 +53,7 @@ pub(super) struct LyingReplicas<'a> {
 impl<'a> LyingReplicas<'a> {
     pub(super) fn in_front_of(demo: &'a Demo) -> Self {
         let path = demo.stage.path("demo/committee.toml");
-        let file = load_committee(&path).unwrap();
+        let file = read_committee(&path).unwrap();
         let mut text = fs::read_to_string(&path).unwrap();
         let listeners: Vec<TcpListener> =
             file.addresses.iter().map(|_| bind("127.0.0.1:0".parse().unwrap()).unwrap()).collect();

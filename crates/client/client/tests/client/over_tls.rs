@@ -6,7 +6,7 @@ use crate::support::{answer, key, operation, request};
 use outvote_client::{Client, ClientConfig, ClientError, Outcome};
 use outvote_testkit::until_async;
 use outvote_types::limits::MAX_OPERATION_BYTES;
-use outvote_types::{Nonce, ReplicaId, Sequence};
+use outvote_types::{Nonce, Operation, ReplicaId, Sequence};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -139,7 +139,7 @@ async fn more_requests_than_the_window_keep_their_order() {
     let replicas = start(&[], None);
     let client = connect(&replicas, 1).await;
     let envelopes = (0..300).map(|number| vec![operation(&format!("message {number}"))]).collect();
-    let finished = client.submit_many(envelopes).await;
+    let finished = submit_all(&client, envelopes).await;
     for (number, finished) in finished.into_iter().enumerate() {
         let finished = finished.unwrap();
         assert_eq!(finished.ticket.nonce, Nonce(u64::try_from(number).unwrap() + 1));
@@ -255,7 +255,7 @@ async fn a_silent_cluster_makes_all_waiting_requests_pending() {
         .await
         .unwrap();
     replicas.fall_silent().await;
-    let finished = client.submit_many((0..70).map(|_| vec![operation("x")]).collect()).await;
+    let finished = submit_all(&client, (0..70).map(|_| vec![operation("x")]).collect()).await;
     let pending =
         finished.iter().filter(|f| matches!(f, Ok(finished) if finished.outcome == Outcome::Pending)).count();
     assert_eq!(pending, 64);
@@ -332,4 +332,17 @@ async fn a_lazy_client_keeps_its_commands_until_the_replicas_respond() {
     client.ready().await.unwrap();
     let state = replicas.state.lock().unwrap();
     assert_eq!(state.executed.iter().map(|block| block.results.len()).sum::<usize>(), 2);
+}
+
+/// Keeps all requests in flight together, and returns their outcomes in order.
+async fn submit_all(
+    client: &Client,
+    requests: Vec<Vec<Operation>>,
+) -> Vec<Result<outvote_client::SubmitResult, outvote_client::ClientError>> {
+    let started: Vec<_> = requests.into_iter().map(|operations| client.start(operations)).collect();
+    let mut finished = Vec::new();
+    for submission in started {
+        finished.push(submission.finished().await);
+    }
+    finished
 }

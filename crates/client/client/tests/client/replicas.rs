@@ -299,7 +299,14 @@ pub(crate) fn start(dead: &[u16], liar: Option<u16>) -> Replicas {
     let members = cluster.committee.members.iter().zip(&addresses);
     let members =
         members.map(|(member, address)| MemberEntry { member: *member, address: address.clone() }).collect();
-    let file = CommitteeFile::create(members, [7; 32], false, outvote_types::Parameters::default()).unwrap();
+    let file = CommitteeFile::create_in(
+        outvote_types::Mode::Byzantine,
+        members,
+        [7; 32],
+        false,
+        outvote_types::Parameters::default(),
+    )
+    .unwrap();
     let state = Arc::new(Mutex::new(State {
         cluster,
         executed: Vec::new(),

@@ -19,6 +19,7 @@ impl Receipt {
     /// # Errors
     /// Fails if the parts cannot be combined into a valid receipt, and returns the last candidate's
     /// error.
+    #[doc(hidden)]
     pub fn build<V: Verify + ?Sized>(
         keyring: &Keyring,
         parts: &[&ReceiptParts],
@@ -32,6 +33,7 @@ impl Receipt {
     ///
     /// # Errors
     /// Fails in the same cases as [`Receipt::build`].
+    #[doc(hidden)]
     pub fn build_in<V: Verify + ?Sized>(
         lineage: &CommitteeChain,
         parts: &[&ReceiptParts],

@@ -140,6 +140,7 @@ impl Receipt {
     ///
     /// # Errors
     /// Returns the first check that fails.
+    #[doc(hidden)]
     pub fn verify_with<V: Verify + ?Sized>(
         &self,
         keyring: &Keyring,

@@ -17,7 +17,9 @@ fn entries(n: u8) -> Vec<MemberEntry> {
 }
 
 fn text() -> String {
-    CommitteeFile::create(entries(4), [3; 32], true, Parameters::default()).unwrap().to_toml()
+    CommitteeFile::create_in(Mode::Byzantine, entries(4), [3; 32], true, Parameters::default())
+        .unwrap()
+        .to_toml()
 }
 
 fn federated(n: u8) -> Result<CommitteeFile, CommitteeFileError> {
@@ -30,7 +32,8 @@ fn refusal(text: &str) -> String {
 
 #[test]
 fn a_written_file_reads_back_the_same() {
-    let file = CommitteeFile::create(
+    let file = CommitteeFile::create_in(
+        Mode::Byzantine,
         entries(7),
         [3; 32],
         false,
@@ -44,7 +47,8 @@ fn a_written_file_reads_back_the_same() {
 #[test]
 fn the_cluster_id_covers_the_initial_rules_version() {
     let file = |rules| {
-        CommitteeFile::create(
+        CommitteeFile::create_in(
+            Mode::Byzantine,
             entries(4),
             salt_with_rules_version([3; 32], rules),
             true,
@@ -89,7 +93,9 @@ fn an_unknown_key_is_refused_with_a_suggestion() {
 fn too_few_members_are_rejected_with_the_required_number() {
     for n in 0..4 {
         let said =
-            CommitteeFile::create(entries(n), [0; 32], false, Parameters::default()).unwrap_err().to_string();
+            CommitteeFile::create_in(Mode::Byzantine, entries(n), [0; 32], false, Parameters::default())
+                .unwrap_err()
+                .to_string();
         assert!(said.contains("at least 4") && said.contains("Mode::Federated"), "{said}");
     }
     let cut = text().rsplit_once("[[member]]").unwrap().0.to_owned();
@@ -101,13 +107,16 @@ fn too_few_members_are_rejected_with_the_required_number() {
 fn duplicate_and_unusable_keys_are_rejected_with_the_member_named() {
     let mut twice = entries(4);
     twice[2].member.link_key = twice[0].member.consensus_key;
-    let said = CommitteeFile::create(twice, [0; 32], false, Parameters::default()).unwrap_err().to_string();
+    let said = CommitteeFile::create_in(Mode::Byzantine, twice, [0; 32], false, Parameters::default())
+        .unwrap_err()
+        .to_string();
     // There is no file yet, and so no line.
     assert!(said.starts_with("committee file: member 2 repeats a key"), "{said}");
     let mut small_order = entries(4);
     small_order[1].member.consensus_key = PublicKey([0; 32]);
-    let said =
-        CommitteeFile::create(small_order, [0; 32], false, Parameters::default()).unwrap_err().to_string();
+    let said = CommitteeFile::create_in(Mode::Byzantine, small_order, [0; 32], false, Parameters::default())
+        .unwrap_err()
+        .to_string();
     assert!(said.contains("member 1") && said.contains("unusable"), "{said}");
     let file = text();
     let first = key(10).public_key().to_hex();
@@ -212,7 +221,9 @@ fn a_cluster_without_checkpoints_cannot_be_founded_but_a_stored_one_opens() {
         ("checkpoint_interval", Parameters { checkpoint_interval: 1_000_001, ..usual }),
         ("checkpoint_bytes", Parameters { checkpoint_bytes: (1 << 30) + 1, ..usual }),
     ] {
-        let refused = CommitteeFile::create(entries(4), [3; 32], true, parameters).unwrap_err().to_string();
+        let refused = CommitteeFile::create_in(Mode::Byzantine, entries(4), [3; 32], true, parameters)
+            .unwrap_err()
+            .to_string();
         assert!(refused.contains(key) && refused.contains("must be between 1 and"), "{refused}");
         let mut stored = CommitteeFile::parse(&text()).unwrap();
         stored.committee.parameters = parameters;

@@ -293,9 +293,14 @@ fn the_documented_example_is_up_to_date() {
             address: format!("127.0.0.1:{}", 4100 + index),
         })
         .collect();
-    let file =
-        outvote_session::CommitteeFile::create(members, [7; 32], false, outvote_types::Parameters::default())
-            .unwrap();
+    let file = outvote_session::CommitteeFile::create_in(
+        outvote_types::Mode::Byzantine,
+        members,
+        [7; 32],
+        false,
+        outvote_types::Parameters::default(),
+    )
+    .unwrap();
     assert_eq!(file.committee, cluster.committee);
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../testing/vectors");
     for (name, text) in [

@@ -4,7 +4,7 @@
 use crate::common::failure::Failure;
 use crate::common::output::Output;
 use clap::Args;
-use outvote::snapshot::Consent;
+use outvote::snapshot::steps::Consent;
 use serde_json::json;
 use std::path::PathBuf;
 

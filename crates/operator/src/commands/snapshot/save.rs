@@ -13,7 +13,7 @@ use crate::hooks::Hooks;
 use crate::snapshot_marker::SnapshotMarker;
 use crate::snapshot_source::{suggest_skipping, with_spinner};
 use clap::Args;
-use outvote::snapshot::SnapshotWriter;
+use outvote::snapshot::steps::SnapshotWriter;
 use outvote::{NodeDir, Snapshot};
 use outvote_node::StoppedReplica;
 use outvote_util::os::Lock;

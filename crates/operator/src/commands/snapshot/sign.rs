@@ -10,7 +10,7 @@ use crate::hooks::Hooks;
 use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
 use outvote::PublicKey;
-use outvote::snapshot::Consent;
+use outvote::snapshot::steps::Consent;
 use serde_json::{Value, json};
 use std::path::Path;
 

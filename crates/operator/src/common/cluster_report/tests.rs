@@ -12,7 +12,14 @@ fn committee() -> CommitteeFile {
         member: Member { consensus_key: key(id), link_key: key(id + 4) },
         address: format!("127.0.0.1:410{id}"),
     };
-    CommitteeFile::create((0..4).map(entry).collect(), [1; 32], false, Parameters::default()).unwrap()
+    CommitteeFile::create_in(
+        outvote::Mode::Byzantine,
+        (0..4).map(entry).collect(),
+        [1; 32],
+        false,
+        Parameters::default(),
+    )
+    .unwrap()
 }
 
 async fn merged(responses: &[Value]) -> ClusterStatus {

@@ -74,6 +74,7 @@ impl HttpsConfig {
     }
 
     /// Returns true if the certificate comes from an ACME authority.
+    #[doc(hidden)]
     #[must_use]
     pub const fn uses_acme(&self) -> bool {
         self.cert.is_none() && !self.behind_proxy

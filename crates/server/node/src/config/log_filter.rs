@@ -21,6 +21,7 @@ impl LogConfig {
 
     /// Returns the word that stands in place of the level, if it is neither a level nor looks like
     /// the name of a module.
+    #[doc(hidden)]
     #[must_use]
     pub fn unknown_level(&self) -> Option<String> {
         let directives = self.directives();

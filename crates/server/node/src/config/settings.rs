@@ -103,6 +103,7 @@ impl Settings {
 
     /// Returns the text of a commented `config.toml` with the given addresses and default values
     /// for all other keys.
+    #[doc(hidden)]
     #[must_use]
     pub fn commented(listen: SocketAddr, http: SocketAddr) -> String {
         let network = Network { listen, http, ..Network::default() };

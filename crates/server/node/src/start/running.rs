@@ -293,6 +293,7 @@ impl RunningNode {
     /// Like [`stop`](Self::stop), but also returns if the application is stuck in a command or a
     /// query for several seconds. That loses no data. A stuck thread cannot be stopped and keeps
     /// the replica directory locked, so let the process exit afterwards.
+    #[doc(hidden)]
     pub async fn stop_before_exit(mut self) {
         let Some(monitor) = self.handle.monitor() else { return self.stop().await };
         self.announce_shutdown().await;

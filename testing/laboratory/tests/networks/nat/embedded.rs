@@ -100,7 +100,9 @@ fn create_replica(directory: &Path, overlay: &OverlayConfig) -> (NodeDir, Member
 fn start(internet: &mut Internet, overlay: &OverlayConfig) {
     let (homes, entries): (Vec<_>, _) =
         NAMES.iter().map(|name| create_replica(&internet.host(name).directory, overlay)).unzip();
-    let committee = CommitteeFile::create(entries, [7; 32], false, Parameters::default()).unwrap();
+    let committee =
+        CommitteeFile::create_in(outvote::Mode::Byzantine, entries, [7; 32], false, Parameters::default())
+            .unwrap();
     for (name, home) in NAMES.iter().zip(homes) {
         home.install(&committee).unwrap();
         internet.run(name, &format!("{} >.background-output 2>&1 & program=$!", Role::Embedded.command()));
