@@ -1,6 +1,7 @@
 //! Tests `outvote backup`, and `outvote restore` from its backups.
 
 mod imperfect;
+mod incremental;
 
 use crate::PROGRAM;
 use outvote::NodeDir;

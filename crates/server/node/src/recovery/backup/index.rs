@@ -3,6 +3,7 @@
 use super::Pace;
 use super::error::{BackupError, Cause, cannot};
 use super::files;
+use super::history::is_block_file;
 use outvote_types::Digest;
 use outvote_util::os;
 use serde::{Deserialize, Serialize};
@@ -14,7 +15,11 @@ const INDEX: &str = "backup.index";
 /// Marks a backup directory from before its first run is complete.
 pub(super) const MARKER: &str = ".outvote-backup";
 const GENERATION_PREFIX: &str = "generation-";
-const FIRST_LINE: &str = "outvote backup 1";
+/// The first line of an index with one file of blocks.
+const FORMAT_1: &str = "outvote backup 1";
+/// The first line of an index with several. A program that reads only the first file must refuse
+/// such a backup, instead of restoring an older history.
+const FORMAT_2: &str = "outvote backup 2";
 const INDEX_BYTES_MAX: u64 = 16 << 20;
 
 /// Returns true if `dir` is a backup directory, even a damaged or unfinished one.
@@ -75,7 +80,7 @@ pub(super) struct Index {
 }
 
 /// A file of the current generation.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Entry {
     /// The relative path, with `/` as the separator on every system.
     pub(super) name: PathBuf,
@@ -92,13 +97,13 @@ impl Entry {
     }
 
     /// Returns the file's damage, as the end of a sentence about it.
-    pub(super) fn problem(&self, generation: &Path) -> Result<Option<String>, BackupError> {
+    pub(super) fn problem(&self, generation: &Path, pace: Pace<'_>) -> Result<Option<String>, BackupError> {
         let path = generation.join(&self.name);
         let checked = std::fs::metadata(&path).and_then(|found| {
             if !found.is_file() || found.len() != self.bytes {
                 return Ok(Some(format!("has {} bytes instead of {}", found.len(), self.bytes)));
             }
-            let (_, checksum) = files::measure(&path, super::UNPACED)?;
+            let (_, checksum) = files::measure(&path, pace)?;
             Ok((checksum.to_hex() != self.checksum).then(|| "was modified".into()))
         });
         checked.or_else(|error| match error.kind() {
@@ -136,7 +141,7 @@ impl Index {
         let parts = text.strip_suffix('\n').and_then(|text| text.rsplit_once('\n'));
         let intact = parts.filter(|(body, checksum)| Digest::of(body.as_bytes()).to_hex() == *checksum);
         let (format, json) = intact.and_then(|(body, _)| body.split_once('\n')).ok_or_else(damaged)?;
-        if format != FIRST_LINE {
+        if ![FORMAT_1, FORMAT_2].contains(&format) {
             let message = format!("{} has a newer format. Use the program that wrote it", path.display());
             return Err(BackupError::new(Cause::Refused, message));
         }
@@ -146,11 +151,17 @@ impl Index {
         if index.files.iter().all(is_inside) { Ok(Some(index)) } else { Err(damaged()) }
     }
 
+    /// Returns the number of files of blocks. Every backup needs at least one.
+    pub(super) fn block_files(&self) -> usize {
+        self.files.iter().filter(|entry| is_block_file(&entry.name)).count().max(1)
+    }
+
     /// Makes this generation the current one.
     pub(super) fn write(&self, dir: &Path) -> Result<(), BackupError> {
         let path = Self::path(dir);
         let json = serde_json::to_string(self).map_err(|error| cannot("write", &path)(error.into()))?;
-        let body = format!("{FIRST_LINE}\n{json}");
+        let format = if self.block_files() == 1 { FORMAT_1 } else { FORMAT_2 };
+        let body = format!("{format}\n{json}");
         files::write_bytes(&path, format!("{body}\n{}\n", Digest::of(body.as_bytes()).to_hex()).as_bytes())
     }
 }

@@ -2,7 +2,8 @@
 //! `docs/reference/backup.md` specifies the format.
 //!
 //! Each run writes a new *generation* beside the previous one, verifies it, and then replaces the
-//! index that names the current generation. All generations share one directory of blobs.
+//! index that names the current generation. All generations share one directory of blobs, and
+//! a generation takes over the state and the blocks that have not changed.
 //!
 //! A backup contacts no peer. A running replica writes the backup itself, at low priority, and
 //! works on it for only a tenth of the time while it executes blocks.
@@ -18,6 +19,7 @@ mod outcomes;
 mod reader;
 mod record;
 mod request;
+mod reuse;
 mod service;
 mod staging;
 mod stopped_copy;

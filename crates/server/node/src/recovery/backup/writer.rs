@@ -2,10 +2,11 @@
 
 use super::blobs::{self, Copied, Listed};
 use super::error::{BackupError, Cause, cannot};
-use super::history::{BLOCKS, Capture, Proven, STATE};
-use super::index::{Index, MARKER, Summary, generation_name, generation_number, is_backup};
+use super::history::{Capture, Proven, STATE, block_file};
+use super::index::{Entry, Index, MARKER, Summary, generation_name, generation_number, is_backup};
 use super::reader::summarise;
 use super::record::Record;
+use super::reuse::{Previous, Reused};
 use super::{Pace, UNPACED, client_keys, disk, files};
 use crate::config::Options;
 use crate::execution::LookupCallback;
@@ -86,18 +87,22 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
     if let Some(previous) = &previous {
         check_replaces(source.home, capture.end(&*source.home.lineage()?)?.0, &previous.summary, dir)?;
     }
-    let current = previous.map_or_else(|| last_complete_generation(dir), |index| Ok(index.generation))?;
+    let current =
+        previous.as_ref().map_or_else(|| last_complete_generation(dir), |index| Ok(index.generation))?;
     let keep_only = |generation: u64| {
         files::remove_stale(dir, |name| generation_number(name).is_some_and(|number| number != generation))
     };
     keep_only(current)?;
-    let (index, posted) = fill(&source, capture, dir, current.wrapping_add(1)).inspect_err(|error| {
-        let _ = keep_only(current);
-        // New blobs normally stay for the next run, but they must not keep the disk full.
-        if error.is_disk_full() {
-            let _ = remove_new_blobs(dir, current);
-        }
-    })?;
+    let root = dir.join(generation_name(current));
+    let previous = previous.as_ref().map(|index| Previous { index, root: &root });
+    let (index, posted) =
+        fill(&source, capture, previous, dir, current.wrapping_add(1)).inspect_err(|error| {
+            let _ = keep_only(current);
+            // New blobs normally stay for the next run, but they must not keep the disk full.
+            if error.is_disk_full() {
+                let _ = remove_new_blobs(dir, current);
+            }
+        })?;
     index.write(dir)?;
     keep_only(index.generation)?;
     // A damaged blob that could not be replaced stays, because it may be the last copy.
@@ -128,6 +133,7 @@ fn remove_new_blobs(dir: &Path, previous: u64) -> Result<(), BackupError> {
 fn fill(
     source: &Source<'_>,
     capture: Capture,
+    previous: Option<Previous<'_>>,
     dir: &Path,
     generation: u64,
 ) -> Result<(Index, Vec<Listed>), BackupError> {
@@ -139,7 +145,17 @@ fn fill(
     files::create_dir(target.root())?;
     files::create_dir(&blob_dir)?;
     let end = capture.end(&*home.lineage()?)?;
-    capture.write_blocks(target.root(), &end, if source.discards_blocks { UNPACED } else { pace })?;
+    let block_pace = if source.discards_blocks { UNPACED } else { pace };
+    let reused = match previous {
+        Some(previous) => previous.reuse(&capture, target.root(), block_pace)?,
+        None => Reused::default(),
+    };
+    let new_blocks = (reused.last_block != Some(end.0)).then(|| block_file(reused.block_files.len()));
+    if let Some(name) = &new_blocks {
+        let after = reused.last_block.unwrap_or_else(|| capture.start());
+        capture.write_blocks(&target.root().join(name), after, &end, block_pace)?;
+    }
+    let block_files = reused.block_files.len() + usize::from(new_blocks.is_some());
     // The committees are copied after the capture, so they cover all of its blocks.
     let mut names = copy_settings(home.root(), target.root(), pace)?;
     client_keys::copy(home.root(), target.root(), pace, &mut names)?;
@@ -147,12 +163,15 @@ fn fill(
     if end.0 < target.lineage()?.base().sequence {
         return Err(BackupError::not_ready("the replica has not caught up with the last membership change"));
     }
-    names.extend([BLOCKS, blobs::LIST].map(PathBuf::from));
-    names.extend(capture.write_state(&target, pace)?.then(|| STATE.into()));
+    names.extend(new_blocks);
+    names.push(blobs::LIST.into());
+    if reused.state.is_none() {
+        names.extend(capture.write_state(&target, pace)?.then(|| STATE.into()));
+    }
     // The database cannot reclaim space while the captured state exists.
     drop(capture);
     // A replica with a damaged database must not replace a good backup.
-    let proven = Proven::verify(&target, pace).map_err(|error| match error.cause() {
+    let proven = Proven::verify(&target, block_files, pace).map_err(|error| match error.cause() {
         Cause::Damaged => BackupError::new(
             Cause::Failed,
             format!("the new backup was discarded, because it does not verify. Check both disks ({error})"),
@@ -180,7 +199,8 @@ fn fill(
     let own =
         Summary { key, taken_us, repaired_blobs, missing_blobs: total - listed.len(), ..Summary::default() };
     let summary = summarise(&target, &proven, &listed, own)?;
-    let files = names.into_iter().map(|name| super::index::Entry::of(target.root(), name, pace));
+    let written = names.into_iter().map(|name| Entry::of(target.root(), name, pace));
+    let files = reused.state.into_iter().chain(reused.block_files).map(Ok).chain(written);
     Ok((Index { generation, summary, files: files.collect::<Result<_, _>>()? }, posted))
 }
 
