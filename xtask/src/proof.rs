@@ -45,7 +45,7 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
     }
     // A proof about a model in which nothing can happen would be worthless.
     for (words, goal) in &model.examples {
-        let run = example_run::find(z3, &model, None, (&[goal], true), false)?;
+        let run = example_run::find(z3, &model, None, &[goal], true, false)?;
         report.check(
             run.is_none()
                 .then(|| format!("the model cannot reach this example: {words}"))
@@ -54,7 +54,7 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
         );
     }
     for (name, _) in &model.bugs {
-        let run = example_run::find(z3, &model, Some(name), (&safety(&model), false), false)?;
+        let run = example_run::find(z3, &model, Some(name), &safety(&model), false, false)?;
         report.check(
             run.is_none()
                 .then(|| format!("the injected bug {name} does not break safety"))
@@ -76,7 +76,7 @@ pub(crate) fn counterexamples(tree: &Tree, only: Option<&str>, out: &mut impl Wr
     writeln!(out, "There are four replicas. Replica dee lies, and has signed every possible message.")?;
     for (name, words) in model.bugs.iter().filter(|(name, _)| only.is_none_or(|only| only == name)) {
         writeln!(out, "\n{name}: {words}")?;
-        let run = example_run::find(&z3, &model, Some(name), (&safety(&model), false), true);
+        let run = example_run::find(&z3, &model, Some(name), &safety(&model), false, true);
         let run = run.and_then(|run| run.ok_or(format!("the injected bug {name} does not break safety")));
         run.map_err(io::Error::other)?.iter().try_for_each(|line| writeln!(out, "    {line}"))?;
     }

@@ -175,7 +175,7 @@ pub fn pages<'a>(
     Box::pin(async move {
         progress("letting people in");
         let people = people(cluster, phrases).await?;
-        Ok(measure(cluster, &people, phrases, (plan, StreamKind::Signed), |_| (), progress).await?.0)
+        Ok(measure(cluster, &people, phrases, plan, StreamKind::Signed, |_| (), progress).await?.0)
     })
 }
 
@@ -185,7 +185,8 @@ pub(crate) async fn measure(
     cluster: &mut Cluster,
     people: &[(Client, Arc<KeyPair>)],
     phrases: ChatOperations,
-    (plan, reading): (Plan, StreamKind),
+    plan: Plan,
+    reading: StreamKind,
     meanwhile: impl FnOnce(&mut LoadGenerator),
     progress: Progress<'_>,
 ) -> Result<(PagesReport, f64), BenchError> {

@@ -100,7 +100,8 @@ impl SigningReport {
 /// Fails if the cluster does not respond or refuses a web app.
 pub fn signing<'a>(
     cluster: &'a mut Cluster,
-    (phrases, cost_of): (ChatOperations, SignedPart),
+    phrases: ChatOperations,
+    cost_of: SignedPart,
     plan: Plan,
     pairs: usize,
     progress: Progress<'a>,
@@ -135,7 +136,7 @@ pub fn signing<'a>(
                 }
             };
             let (pages, looked_at) =
-                measure(cluster, &people, phrases, (plan, reading), asking, progress).await?;
+                measure(cluster, &people, phrases, plan, reading, asking, progress).await?;
             let percent = |seconds: f64| 100.0 * seconds / pages.seconds;
             let others = (pages.cpu_seconds.replicas - looked_at) / (pages.n - 1).max(1) as f64;
             let looked_at_percent = percent(looked_at);

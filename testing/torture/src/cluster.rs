@@ -16,7 +16,8 @@ use std::process::Command;
 /// Fails if the cluster cannot be created or started, or does not become healthy in time.
 pub(crate) async fn start(
     setup: ClusterSetup,
-    (n, seed): (usize, u64),
+    n: usize,
+    seed: u64,
     program: &Path,
     folder: &Path,
 ) -> Result<(Cluster, Option<Proxies>), RoundError> {

@@ -162,7 +162,7 @@ async fn run(
     outcome: &mut Outcome,
 ) -> Result<Vec<String>, RoundError> {
     let setup = nemesis.setup;
-    let (cluster, proxies) = cluster::start(setup, (n, seed), program, &folder).await?;
+    let (cluster, proxies) = cluster::start(setup, n, seed, program, &folder).await?;
     let committee = &cluster.files.committee;
     let committee = proxies.as_ref().map_or_else(|| committee.clone(), |own| own.seen_by_clients(committee));
     let plan = LoadPlan { rate: setup.rate, clients: CLIENTS, seed };

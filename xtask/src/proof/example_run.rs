@@ -16,7 +16,8 @@ pub(crate) fn find(
     z3: &Z3,
     model: &Model,
     bug: Option<&str>,
-    (goals, wanted): (&[&Term], bool),
+    goals: &[&Term],
+    wanted: bool,
     is_short: bool,
 ) -> Result<Option<Vec<String>>, String> {
     for rounds in 2..=ROUNDS {

@@ -31,7 +31,7 @@ fn execute(
     };
     match operation {
         ChatOperation::UseRules { version, registration, approvals } => {
-            upgrade::apply(context, rules, (version, registration), &approvals, state)
+            upgrade::apply(context, rules, version, registration, &approvals, state)
         }
         _ if !history::operations::is_known(&operation, state.read()) => {
             Err(Refusal::BadOperation("operation"))

@@ -298,7 +298,7 @@ impl Posts {
         let mut limit = if known.is_some() { MAX_PAGE } else { written };
         loop {
             let after = first.map(|first| first.wrapping_sub(1));
-            let page = messages::page(&local_reader, &room, (before, after), limit, None).await;
+            let page = messages::page(&local_reader, &room, before, after, limit, None).await;
             let Ok((messages, next_index)) = page else {
                 // The room is private, or the replica cannot answer right now. Send a hint, so that
                 // readers fetch the entries themselves.

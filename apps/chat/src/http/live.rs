@@ -286,7 +286,7 @@ impl Rooms {
     ) -> (String, Option<u64>) {
         let sequence = *self.handle.last_executed().borrow();
         let local_reader = LocalReader::of(&self.handle).await;
-        let Ok((_, end)) = messages::page(&local_reader, &room, (Some(0), None), 1, None).await else {
+        let Ok((_, end)) = messages::page(&local_reader, &room, Some(0), None, 1, None).await else {
             // The room is private, or the replica cannot answer right now. Send a hint, so that
             // readers fetch the entries themselves.
             self.audience.broadcast(Notification::Closed(Arc::from(room.as_str()))).await;
@@ -303,7 +303,7 @@ impl Rooms {
         // replaying it to read later entries.
         let before = local_reader.signs_queries.then_some(end);
         let (mut events, notifier) =
-            self.entries(&local_reader, &room, (before, after), sequence).await.unwrap_or_default();
+            self.entries(&local_reader, &room, before, after, sequence).await.unwrap_or_default();
         // If the response is incomplete, send a hint so that browsers fetch the rest. The next
         // event includes those entries as well.
         let next = notifier.unwrap_or(next);
@@ -320,7 +320,8 @@ impl Rooms {
         &self,
         local_reader: &LocalReader,
         room: &str,
-        (before, after): (Option<u64>, Option<u64>),
+        before: Option<u64>,
+        after: Option<u64>,
         from: Sequence,
     ) -> Option<(String, Option<u64>)> {
         let query = ChatQuestion::Entries { room: room.into(), before, after, limit: ENTRIES_MAX };

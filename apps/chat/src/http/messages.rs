@@ -104,7 +104,8 @@ impl ShownMessage {
 pub(crate) async fn page(
     local_reader: &LocalReader,
     room: &str,
-    (before, after): (Option<u64>, Option<u64>),
+    before: Option<u64>,
+    after: Option<u64>,
     limit: u32,
     reader: Option<PublicKey>,
 ) -> Result<(Vec<ShownMessage>, u64), ApiError> {

@@ -31,7 +31,7 @@ async fn send(cluster: &Cluster, person: &Person, mark: &Mark) -> Response {
 }
 
 /// Waits until a replica shows a user exactly these marks. `room` is a URL parameter, or empty.
-async fn expect_shown(cluster: &Cluster, id: usize, (reader, room): (&Person, &str), marks: &[&String]) {
+async fn expect_shown(cluster: &Cluster, id: usize, reader: &Person, room: &str, marks: &[&String]) {
     let path = format!("/api/v1/marks?question={}{room}", own_rooms(cluster, reader));
     cluster.get_until(id, &path, |shown| shown.json() == json!({"marks": marks})).await;
 }
@@ -72,12 +72,12 @@ async fn the_latest_mark_travels_without_a_quorum_and_reaches_a_replica_that_ret
     let latest = signed(&cluster, &ada, &mark(&ada, "attic", 5));
     events.wait("mark", |event| event["mark"] == latest).await;
     drop(events);
-    expect_shown(&cluster, 1, (&bob, "&room=attic"), &[&latest]).await;
-    expect_shown(&cluster, 1, (&eve, "&room=attic"), &[]).await;
-    expect_shown(&cluster, 1, (&ada, ""), &[&latest]).await;
-    expect_shown(&cluster, 1, (&bob, ""), &[]).await;
+    expect_shown(&cluster, 1, &bob, "&room=attic", &[&latest]).await;
+    expect_shown(&cluster, 1, &eve, "&room=attic", &[]).await;
+    expect_shown(&cluster, 1, &ada, "", &[&latest]).await;
+    expect_shown(&cluster, 1, &bob, "", &[]).await;
     restart(&mut cluster, 2).await;
-    expect_shown(&cluster, 2, (&bob, "&room=attic"), &[&latest]).await;
+    expect_shown(&cluster, 2, &bob, "&room=attic", &[&latest]).await;
     cluster.stop().await;
 }
 
@@ -97,7 +97,7 @@ async fn a_replica_refuses_forged_foreign_and_future_marks() {
     for (signer, mark, status, code) in cases {
         assert_eq!(send(&cluster, signer, &mark).await.error(), (status, code.into()));
     }
-    expect_shown(&cluster, 0, (&ada, "&room=attic"), &[]).await;
+    expect_shown(&cluster, 0, &ada, "&room=attic", &[]).await;
     cluster.stop().await;
 }
 
@@ -114,9 +114,9 @@ async fn only_members_who_share_their_marks_see_or_are_seen() {
     for (person, mark) in [(&eve, mark(&eve, "lobby", 1)), (&ada, private.clone())] {
         assert_eq!(send(&cluster, person, &mark).await.status, 200);
     }
-    expect_shown(&cluster, 0, (&ada, "&room=lobby"), &[]).await;
-    expect_shown(&cluster, 0, (&bob, in_attic), &[]).await;
-    expect_shown(&cluster, 0, (&ada, in_attic), &[&signed(&cluster, &ada, &private)]).await;
+    expect_shown(&cluster, 0, &ada, "&room=lobby", &[]).await;
+    expect_shown(&cluster, 0, &bob, in_attic, &[]).await;
+    expect_shown(&cluster, 0, &ada, in_attic, &[&signed(&cluster, &ada, &private)]).await;
     send(&cluster, &ada, &mark(&ada, "attic", 2)).await;
     let shared = signed(&cluster, &ada, &mark(&ada, "attic", 2));
     assert_eq!(events.wait("mark", |_| true).await["mark"], shared);
@@ -129,7 +129,7 @@ async fn only_members_who_share_their_marks_see_or_are_seen() {
     let [of_ada, of_bob] = [&ada, &bob].map(|person| signed(&cluster, person, &mark(person, "attic", 3)));
     assert_eq!(events.wait("mark", |_| true).await["mark"], of_bob);
     drop(events);
-    expect_shown(&cluster, 0, (&bob, in_attic), &[&of_bob]).await;
-    expect_shown(&cluster, 0, (&ada, in_attic), &[&of_ada]).await;
+    expect_shown(&cluster, 0, &bob, in_attic, &[&of_bob]).await;
+    expect_shown(&cluster, 0, &ada, in_attic, &[&of_ada]).await;
     cluster.stop().await;
 }

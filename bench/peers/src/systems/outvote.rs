@@ -77,21 +77,23 @@ pub(super) fn rows() -> Vec<System> {
     use FaultModel::{Byzantine, Federated};
     use SigningMode::{Automatic, Each, Envelope50};
     vec![
-        row(FEDERATED, (Federated, 3, Each), "1 crashed"),
-        row("federated-3-envelope", (Federated, 3, Envelope50), "1 crashed"),
-        row("federated-1", (Federated, 1, Each), "nothing"),
-        row("federated-5", (Federated, 5, Each), "2 crashed"),
-        row("federated-7", (Federated, 7, Each), "3 crashed"),
-        row(EACH, (Byzantine, 4, Each), "1 lying"),
-        row(SHARED, (Byzantine, 4, Automatic), "1 lying"),
-        row(ENVELOPE, (Byzantine, 4, Envelope50), "1 lying"),
-        row("outvote-7", (Byzantine, 7, Each), "2 lying"),
+        row(FEDERATED, Federated, 3, Each, "1 crashed"),
+        row("federated-3-envelope", Federated, 3, Envelope50, "1 crashed"),
+        row("federated-1", Federated, 1, Each, "nothing"),
+        row("federated-5", Federated, 5, Each, "2 crashed"),
+        row("federated-7", Federated, 7, Each, "3 crashed"),
+        row(EACH, Byzantine, 4, Each, "1 lying"),
+        row(SHARED, Byzantine, 4, Automatic, "1 lying"),
+        row(ENVELOPE, Byzantine, 4, Envelope50, "1 lying"),
+        row("outvote-7", Byzantine, 7, Each, "2 lying"),
     ]
 }
 
 fn row(
     name: &'static str,
-    (trust, members, signed): (FaultModel, usize, SigningMode),
+    trust: FaultModel,
+    members: usize,
+    signed: SigningMode,
     tolerates: &'static str,
 ) -> System {
     let about = SystemInfo {

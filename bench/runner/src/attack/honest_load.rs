@@ -74,7 +74,7 @@ impl HonestLoad {
         committee: &CommitteeFile,
         recorder: &Arc<Recorder>,
     ) -> Result<Self, BenchError> {
-        Self::closed(committee, (USERS, IN_FLIGHT), recorder).await
+        Self::closed(committee, USERS, IN_FLIGHT, recorder).await
     }
 
     /// Saturates the cluster with as many clients as [`Self::overload`] uses. That is the fair
@@ -83,12 +83,13 @@ impl HonestLoad {
         committee: &CommitteeFile,
         recorder: &Arc<Recorder>,
     ) -> Result<Self, BenchError> {
-        Self::closed(committee, (MANY_USERS, 1), recorder).await
+        Self::closed(committee, MANY_USERS, 1, recorder).await
     }
 
     async fn closed(
         committee: &CommitteeFile,
-        (users, in_flight): (usize, usize),
+        users: usize,
+        in_flight: usize,
         recorder: &Arc<Recorder>,
     ) -> Result<Self, BenchError> {
         let workers = signed_up(committee, users).await?;

@@ -55,7 +55,7 @@ impl Callers {
                 let begin = |intended| {
                     made += 1;
                     let execution = client.execute(payloads.command(caller as u64, made));
-                    record(execution, (caller, intended), &recorder, &requests)
+                    record(execution, caller, intended, &recorder, &requests)
                 };
                 loops::run(schedule, in_flight, begin).await
             });
@@ -71,7 +71,8 @@ impl Callers {
 /// Waits for a command's result, checks it, and records it.
 async fn record(
     mut execution: Execution,
-    (caller, intended): (usize, Instant),
+    caller: usize,
+    intended: Instant,
     recorder: &Recorder,
     requests: &AtomicU64,
 ) -> Result<(), BenchError> {

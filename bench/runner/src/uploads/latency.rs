@@ -88,8 +88,10 @@ impl LatencyReport {
 /// Fails if an uplink cannot be limited, or if a message or an upload fails.
 pub fn latency<'a>(
     cluster: &'a mut Cluster,
-    (chat, blobs): (ChatOperations, BlobOperations),
-    (file_mib, uplink_mbit): (usize, u32),
+    chat: ChatOperations,
+    blobs: BlobOperations,
+    file_mib: usize,
+    uplink_mbit: u32,
     progress: Progress<'a>,
 ) -> MeasurementFuture<'a, LatencyReport> {
     Box::pin(async move {

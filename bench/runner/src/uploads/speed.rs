@@ -69,7 +69,8 @@ impl SpeedReport {
 /// Fails if the disk cannot be written or an upload fails.
 pub fn speed<'a>(
     cluster: &'a Cluster,
-    (chat, blobs): (ChatOperations, BlobOperations),
+    chat: ChatOperations,
+    blobs: BlobOperations,
     file_mib: usize,
     progress: Progress<'a>,
 ) -> MeasurementFuture<'a, SpeedReport> {

@@ -244,7 +244,7 @@ fn a_stranger_learns_no_name_room_or_message_on_any_port() {
     let chain = runtime.block_on(session.devices_of(owner.public_key())).unwrap();
     // A replica closes a stream that nobody has read for a while, so open new ones.
     let [mut events, mut live] = ["events", "live"].map(|path| listen(&format!("{path}?question={hers}")));
-    runtime.block_on(loses_her_device(&file, (&owner, &chain), &mut events));
+    runtime.block_on(loses_her_device(&file, &owner, &chain, &mut events));
     let mut rest = String::new();
     std::io::Read::read_to_string(&mut live, &mut rest).expect("the stream ends");
     assert!(!rest.contains(&hex::encode("too late")), "{rest}");
@@ -253,7 +253,8 @@ fn a_stranger_learns_no_name_room_or_message_on_any_port() {
 /// She posts in a request that arrives early, and another device revokes her first one and writes.
 async fn loses_her_device(
     file: &CommitteeFile,
-    (owner, chain): (&KeyPair, &Chain),
+    owner: &KeyPair,
+    chain: &Chain,
     events: &mut BufReader<TcpStream>,
 ) {
     let next = Arc::new(KeyPair::from_seed([4; 32]));

@@ -103,8 +103,8 @@ impl Client {
         };
         let clients = Domain::clients(&self.committee().committee.cluster_id());
         let query = [&id.to_bytes()[..], &query].concat();
-        let terms = (link_key, WallTime(u64::MAX), [0; 16]);
-        sign_caller_query(&*signer.0.0, &clients, Purpose::Blob, query, terms)
+        let expires = WallTime(u64::MAX);
+        sign_caller_query(&*signer.0.0, &clients, Purpose::Blob, query, link_key, expires, [0; 16])
     }
 
     /// Fetches and verifies the receipt for operation `index` of a request that was signed

@@ -57,7 +57,7 @@ pub(crate) fn add_salt(
     let Some((operation, index)) = indexed.find(|(operation, _)| operation.author.is_none()) else {
         return false;
     };
-    let author = sign_author_salted(signer, domain, (&signer.public_key(), nonce, index), operation, salt);
+    let author = sign_author_salted(signer, domain, &signer.public_key(), nonce, index, operation, salt);
     operation.author = author.map(Box::new);
     operation.author.is_some()
 }

@@ -392,7 +392,7 @@ impl Admission {
             let Candidate { session: key, nonce, .. } = executed.request;
             self.budgets.on_executed(now, executed);
             if let Some(signature) = &executed.signature {
-                self.drop_copies(now, (key, nonce, signature), true);
+                self.drop_copies(now, key, nonce, signature, true);
             }
             // The highest nonce is invalid, and is rejected whatever the session's history.
             if !executed.fate.is_final() || nonce.0 == u64::MAX {

@@ -12,7 +12,9 @@ pub fn sign_caller_query<S: Sign + ?Sized>(
     clients: &Domain,
     purpose: Purpose,
     query: Vec<u8>,
-    (presenter, expires, nonce): (PublicKey, WallTime, [u8; 16]),
+    presenter: PublicKey,
+    expires: WallTime,
+    nonce: [u8; 16],
 ) -> Option<Vec<u8>> {
     let query =
         CallerQuery { purpose, caller: signer.public_key(), delegation: None, query: Blob::new(query)? };

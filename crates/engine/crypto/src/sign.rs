@@ -56,7 +56,9 @@ pub fn sign_author<S: Sign + ?Sized>(
 pub fn sign_author_salted<S: Sign + ?Sized>(
     signer: &S,
     clients: &Domain,
-    (session, nonce, index): (&PublicKey, Nonce, u32),
+    session: &PublicKey,
+    nonce: Nonce,
+    index: u32,
     operation: &Operation,
     salt: &[u8],
 ) -> Option<Author> {

@@ -147,8 +147,10 @@ impl AddressBook {
     /// checked that the subject is a relevant peer and that the signer is authorised.
     pub(crate) fn take(
         &mut self,
-        (verifier, clients): (&dyn Verify, &Domain),
-        (now, wall): (Instant, WallTime),
+        verifier: &dyn Verify,
+        clients: &Domain,
+        now: Instant,
+        wall: WallTime,
         signed: &SignedAddress,
     ) -> Result<bool, Forged> {
         let announced = &signed.body;

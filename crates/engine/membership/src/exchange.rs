@@ -45,7 +45,8 @@ impl Exchange {
         &mut self,
         state: &mut MembershipState,
         address: &str,
-        (news, link_key): (Box<GossipResponse>, PublicKey),
+        news: Box<GossipResponse>,
+        link_key: PublicKey,
     ) -> ExchangeStep {
         // Everything before an invalid item is kept. After a fork, the peer's later proofs are
         // invalid for this node.

@@ -79,7 +79,8 @@ pub(crate) struct Gossip {
 impl Gossip {
     pub(crate) fn poll(
         &mut self,
-        (state, outbox): (&MembershipState, &mut Outbox),
+        state: &MembershipState,
+        outbox: &mut Outbox,
         me: &Member,
         executed: Sequence,
         is_linked: impl Fn(&PublicKey) -> bool,
@@ -122,7 +123,8 @@ impl Gossip {
 
     pub(crate) fn on_answer(
         &mut self,
-        (state, outbox): (&mut MembershipState, &mut Outbox),
+        state: &mut MembershipState,
+        outbox: &mut Outbox,
         me: &Member,
         key: PublicKey,
         answer: Answer,
@@ -184,7 +186,7 @@ impl Peer {
         messages: Vec<ToReplica>,
         timeout_us: u64,
     ) {
-        outbox.request((Channel::Gossip(self.key), &self.address, link_key), messages, timeout_us, None);
+        outbox.request(Channel::Gossip(self.key), &self.address, link_key, messages, timeout_us, None);
     }
 
     fn rest(&mut self, now: Instant) {
@@ -197,7 +199,7 @@ impl Peer {
     fn on_answer(&mut self, state: &mut MembershipState, outbox: &mut Outbox, me: &Member, answer: Answer) {
         match (self.phase, answer) {
             (Phase::Exchanging { deadline, goal }, Answer::Gossip(news, link_key)) => {
-                match self.exchange.on_response(state, &self.address, (news, link_key)) {
+                match self.exchange.on_response(state, &self.address, news, link_key) {
                     ExchangeStep::Send(messages) if state.now < deadline => {
                         return self.ask(
                             outbox,

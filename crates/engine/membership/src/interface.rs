@@ -165,7 +165,9 @@ impl Outbox {
 
     pub(crate) fn request(
         &mut self,
-        (channel, address, link_key): (Channel, &str, Option<PublicKey>),
+        channel: Channel,
+        address: &str,
+        link_key: Option<PublicKey>,
         messages: Vec<ToReplica>,
         timeout_us: u64,
         verifier: Option<Arc<CopyVerifier>>,

@@ -179,17 +179,17 @@ impl Membership {
         match (outcome, &mut self.copier) {
             (Outcome::Response { channel, id, .. }, _) if !outbox.is_awaited(channel, id) => {}
             (Outcome::Response { channel: Channel::Gossip(peer), answer, .. }, _) => {
-                self.gossip.on_answer((state, outbox), &runtime.node.member, peer, answer);
+                self.gossip.on_answer(state, outbox, &runtime.node.member, peer, answer);
                 self.revision += 1;
             }
             (Outcome::Response { channel: Channel::Copy(member), answer, .. }, Some(copier)) => {
-                copier.on_answer((state, outbox), member, answer);
+                copier.on_answer(state, outbox, member, answer);
             }
             (Outcome::Ledger { id, answer }, Some(copier)) => {
-                copier.on_ledger_answer((state, outbox), id, answer);
+                copier.on_ledger_answer(state, outbox, id, answer);
                 self.revision += u64::from(copier.is_done());
             }
-            (Outcome::Confirmed(query), Some(copier)) => copier.on_confirmed((state, outbox), query),
+            (Outcome::Confirmed(query), Some(copier)) => copier.on_confirmed(state, outbox, query),
             (_, None) => {}
         }
     }
@@ -200,9 +200,9 @@ impl Membership {
     pub fn poll(&mut self, executed: Sequence, is_linked: impl Fn(&PublicKey) -> bool) -> Vec<Output> {
         let Self { state, outbox, runtime: Some(runtime), .. } = self else { return Vec::new() };
         if let Some(copier) = &mut self.copier {
-            copier.poll((state, outbox));
+            copier.poll(state, outbox);
         }
-        self.gossip.poll((state, outbox), &runtime.node.member, executed, is_linked);
+        self.gossip.poll(state, outbox, &runtime.node.member, executed, is_linked);
         std::mem::take(&mut outbox.outputs)
     }
 

@@ -174,7 +174,9 @@ impl OpenChanges {
     /// anything was new.
     pub(crate) fn take(
         &mut self,
-        (verifier, lineage, now): (&dyn Verify, &CommitteeChain, WallTime),
+        verifier: &dyn Verify,
+        lineage: &CommitteeChain,
+        now: WallTime,
         received: &PendingChange,
         has_changed: &mut bool,
     ) -> Result<(), Forged> {
@@ -187,7 +189,7 @@ impl OpenChanges {
         if change.deadline() <= now || change.deadline().0 > now.0.saturating_add(OPEN_FOR_US + DAY_US) {
             return Ok(());
         }
-        let received = &self.withdrawn.complete((verifier, lineage), received)?;
+        let received = &self.withdrawn.complete(verifier, lineage, received)?;
         if !self.entries.contains_key(&id) {
             // B1: a new entry requires a member's signature, and each member has its own quota.
             let is_wanted =

@@ -263,7 +263,7 @@ impl MembershipState {
         // H2: approvals are valid only within their epoch.
         if received.committee == present.config_digest() {
             for change in &received.changes {
-                self.open.take((verifier, &lineage, now), change, has_changed)?;
+                self.open.take(verifier, &lineage, now, change, has_changed)?;
             }
             if let Some(stable) = received.stable.as_ref().filter(|stable| self.is_later(stable)) {
                 check_checkpoint(verifier, &Keyring::new(present.clone()), stable)
@@ -285,7 +285,7 @@ impl MembershipState {
             let is_last_address =
                 by == of && previous.contains(&of) && self.addresses.signed_address(&of).is_none();
             if is_last_address || (peers.contains_key(&of) && (by == of || is_proposer())) {
-                *has_changed |= self.addresses.take((verifier, &clients), (self.now, now), signed)?;
+                *has_changed |= self.addresses.take(verifier, &clients, self.now, now, signed)?;
             }
         }
         Ok(())

@@ -26,7 +26,8 @@ impl Withdrawals {
     /// known withdrawals.
     pub(crate) fn complete(
         &mut self,
-        (verifier, lineage): (&dyn Verify, &CommitteeChain),
+        verifier: &dyn Verify,
+        lineage: &CommitteeChain,
         received: &PendingChange,
     ) -> Result<PendingChange, Forged> {
         let change = &received.change;

@@ -87,7 +87,8 @@ pub(crate) fn read_body<R: Read>(reader: &mut R) -> Result<Hashed<RequestBody>> 
 /// Hashes an operation. `author` is `None` if it is the session's key. The request's ID keeps the
 /// hashes in two receipts from showing that two other operations are equal.
 fn operation_leaf(
-    (request, index): (&Digest, u32),
+    request: &Digest,
+    index: u32,
     query: bool,
     author: Option<&PublicKey>,
     payload: &[u8],
@@ -102,7 +103,7 @@ fn operation_leaves(request: &Request) -> Vec<Digest> {
     let body = &request.body;
     let leaves = body.operations.iter().zip(0..).map(|(operation, index)| {
         let author = operation.author.as_ref().map(|author| &author.key).filter(|key| **key != body.session);
-        operation_leaf((&id, index), operation.query, author, &operation.payload)
+        operation_leaf(&id, index, operation.query, author, &operation.payload)
     });
     leaves.collect()
 }
@@ -175,7 +176,7 @@ pub fn leaf_from(operation: &PayloadLeaf, payload: &[u8], siblings: &[Digest; SI
     let PayloadLeaf { session, nonce, index, request, author, query, .. } = operation;
     let mut at = usize::try_from(*index).ok().filter(|index| *index < MAX_OPERATIONS_PER_REQUEST)?;
     let author = Some(author).filter(|author| *author != session);
-    let mut digest = operation_leaf((request, *index), *query, author, payload);
+    let mut digest = operation_leaf(request, *index, *query, author, payload);
     for [first, second, third] in siblings.as_chunks().0 {
         let mut family = [digest, *first, *second, *third];
         family[..=at % WIDTH].rotate_left(1);

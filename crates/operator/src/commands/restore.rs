@@ -155,11 +155,6 @@ impl Restore {
     }
 
     fn into_gather(self) -> Gather {
-        Gather::of_restore(
-            self.home_dir.home,
-            self.address,
-            (self.relays, self.https),
-            self.successor_options,
-        )
+        Gather::of_restore(self.home_dir.home, self.address, self.relays, self.https, self.successor_options)
     }
 }

@@ -21,7 +21,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub(crate) fn connector_to(
     config: &OverlayConfig,
     cluster: Digest,
-    (key, addresses): (PublicKey, &[SocketAddr]),
+    key: PublicKey,
+    addresses: &[SocketAddr],
     lines: &str,
 ) -> Result<Connector, Failure> {
     let listen = client_listen(addresses.iter().copied());

@@ -108,7 +108,8 @@ impl GuestRoutes {
     pub fn connector_to_other_cluster(
         directory: &Path,
         cluster: Digest,
-        (replicas, hints): (&[String], &[String]),
+        replicas: &[String],
+        hints: &[String],
         new: Option<&Self>,
     ) -> Result<Connector, Failure> {
         let path = Files::of_guest(directory).config;
@@ -148,7 +149,7 @@ impl GuestRoutes {
         };
         let mut config = self.config.clone();
         config.relays.extend_from_slice(&self.known_relays);
-        connector_to(&config, cluster, (key, &self.addresses), &self.records)
+        connector_to(&config, cluster, key, &self.addresses, &self.records)
     }
 
     /// Saves the routes in the guest's directory, which must have its committee file by now.

@@ -109,9 +109,9 @@ impl NewReplica {
         let link_key = self.link_key.map_or_else(generate, Ok)?;
         let address = self.address.unwrap_or_else(|| key_address(&link_key.public_key()));
         let http = self.http.map(|http| http.to_string()).unwrap_or_default();
-        let sockets = (self.listen, self.http.unwrap_or(Settings::default().network.http));
+        let http_socket = self.http.unwrap_or(Settings::default().network.http);
         let (dir, _, directory) =
-            NodeDir::make_with_link_key(self.dir.root(), sockets, link_key, |dir, _| {
+            NodeDir::make_with_link_key(self.dir.root(), self.listen, http_socket, link_key, |dir, _| {
                 dir.note_address(&address, &http, &self.name)?;
                 more(dir)
             })?;

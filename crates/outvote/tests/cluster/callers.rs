@@ -236,7 +236,7 @@ async fn a_gateway_relays_requests_and_queries_that_nobody_else_can_use() {
     let soon = u64::try_from(UNIX_EPOCH.elapsed().unwrap().as_micros()).unwrap() + 500_000_000;
     let sign = |purpose, presenter, expires| {
         let query = Query::With(friend).to_bytes().unwrap();
-        sign_caller_query(&*user, &domain(&cluster), purpose, query, (presenter, WallTime(expires), [7; 16]))
+        sign_caller_query(&*user, &domain(&cluster), purpose, query, presenter, WallTime(expires), [7; 16])
             .unwrap()
     };
     let query = sign(Purpose::Query, relay.presenter(), soon);

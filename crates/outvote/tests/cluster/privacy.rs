@@ -121,7 +121,7 @@ fn store_block(home: &NodeDir, request: Request) -> Sequence {
 }
 
 /// Asks one replica for the session's queries in every way that the protocol offers.
-async fn pry(cluster: &Cluster, key: &KeyPair, (sequence, last): (Sequence, Sequence)) {
+async fn pry(cluster: &Cluster, key: &KeyPair, sequence: Sequence, last: Sequence) {
     let executed = cluster.handle(FIRST).unwrap().last_executed();
     until("the replica has the blocks", || *executed.borrow() >= last).await;
     let session = key.public_key();
@@ -164,7 +164,7 @@ async fn a_new_ordered_query_is_refused_and_stored_ones_are_replayed_in_private(
     let stranger = cluster.client().await.unwrap();
     let last = stranger.execute("public").await.unwrap().sequence;
     assert_eq!(stranger.open(key.clone(), None).await.unwrap().next_nonce().await, Ok(Nonce(3)));
-    pry(&cluster, &key, (released, last)).await;
+    pry(&cluster, &key, released, last).await;
 
     // The stream still passes all of a client's checks.
     let mut stream = stranger.follow(Sequence(1)).await.unwrap();
@@ -181,6 +181,6 @@ async fn a_new_ordered_query_is_refused_and_stored_ones_are_replayed_in_private(
     }
     cluster.stop_replica(FIRST).await.unwrap();
     cluster.start_replica(FIRST).await.unwrap();
-    pry(&cluster, &key, (released, last)).await;
+    pry(&cluster, &key, released, last).await;
     cluster.stop().await;
 }

@@ -67,13 +67,14 @@ impl Application for OpenClub {
 
 /// Sends a new key's request to one replica. Returns true if it is executed, and false for "busy".
 async fn is_admitted(cluster: &Cluster, replica: u16, payload: &[u8]) -> bool {
-    is_admitted_from(cluster, replica, (&KeyPair::generate().unwrap(), 1), payload).await
+    is_admitted_from(cluster, replica, &KeyPair::generate().unwrap(), 1, payload).await
 }
 
 async fn is_admitted_from(
     cluster: &Cluster,
     replica: u16,
-    (key, nonce): (&KeyPair, u64),
+    key: &KeyPair,
+    nonce: u64,
     payload: &[u8],
 ) -> bool {
     let operation = Operation { author: None, query: false, payload: Blob::new(payload.to_vec()).unwrap() };
@@ -133,16 +134,16 @@ async fn a_user_stays_a_user_after_forgetting_and_a_restart() {
     let mut cluster = Cluster::of(1).mode(Mode::Federated).start(club).await.expect("started");
     let ada = KeyPair::generate().unwrap();
     let stranger = KeyPair::generate().unwrap();
-    assert!(is_admitted_from(&cluster, 0, (&ada, 1), INVITATION).await);
-    assert!(is_admitted_from(&cluster, 0, (&stranger, 1), b"junk").await);
+    assert!(is_admitted_from(&cluster, 0, &ada, 1, INVITATION).await);
+    assert!(is_admitted_from(&cluster, 0, &stranger, 1, b"junk").await);
     until("the history is erased", || cluster.handle(ReplicaId(0)).unwrap().status().forget_by_us.is_none())
         .await;
     cluster.stop_replica(ReplicaId(0)).await.unwrap();
     cluster.start_replica(ReplicaId(0)).await.unwrap();
     use_up_strangers_budget(&cluster, 0).await;
-    assert!(!is_admitted_from(&cluster, 0, (&stranger, 2), &large_command(b"junk")).await);
+    assert!(!is_admitted_from(&cluster, 0, &stranger, 2, &large_command(b"junk")).await);
     // No trial could recognise Ada by this command.
-    assert!(is_admitted_from(&cluster, 0, (&ada, 2), &large_command(b"junk")).await);
+    assert!(is_admitted_from(&cluster, 0, &ada, 2, &large_command(b"junk")).await);
     cluster.stop().await;
 }
 
@@ -160,8 +161,8 @@ async fn a_replica_that_has_copied_the_state_recognises_a_user_by_the_next_comma
     drop(client);
     let ada = KeyPair::generate().unwrap();
     let stranger = KeyPair::generate().unwrap();
-    assert!(is_admitted_from(&cluster, 0, (&ada, 1), INVITATION).await);
-    assert!(is_admitted_from(&cluster, 0, (&stranger, 1), b"junk").await);
+    assert!(is_admitted_from(&cluster, 0, &ada, 1, INVITATION).await);
+    assert!(is_admitted_from(&cluster, 0, &stranger, 1, b"junk").await);
     for _ in 0..30 {
         assert!(is_admitted(&cluster, 0, INVITATION).await);
     }
@@ -181,8 +182,8 @@ async fn a_replica_that_has_copied_the_state_recognises_a_user_by_the_next_comma
     for (key, start, expected) in
         [(&stranger, &b"junk"[..], [false, false]), (&ada, INVITATION, [false, true])]
     {
-        let first = is_admitted_from(&cluster, 2, (key, 2), &large_command(start)).await;
-        let second = is_admitted_from(&cluster, 2, (key, 2), &large_command(start)).await;
+        let first = is_admitted_from(&cluster, 2, key, 2, &large_command(start)).await;
+        let second = is_admitted_from(&cluster, 2, key, 2, &large_command(start)).await;
         assert_eq!([first, second], expected);
     }
     cluster.stop().await;

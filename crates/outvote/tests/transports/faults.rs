@@ -92,8 +92,8 @@ impl Transport for Faulty {
             let (from_near, to_near) = tokio::io::split(near);
             let (from_far, to_far) = tokio::io::split(far);
             let ended = tokio::select! {
-                ended = copy(from_near, to_far, (&plan, fault, outward)) => ended,
-                ended = copy(from_far, to_near, (&plan, fault, inward)) => ended,
+                ended = copy(from_near, to_far, &plan, fault, outward) => ended,
+                ended = copy(from_far, to_near, &plan, fault, inward) => ended,
             };
             drop(ended);
         });
@@ -110,7 +110,9 @@ impl Transport for Faulty {
 async fn copy(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
-    (plan, fault, intact): (&Plan, Fault, usize),
+    plan: &Plan,
+    fault: Fault,
+    intact: usize,
 ) -> io::Result<()> {
     tokio::io::copy(&mut (&mut from).take(intact as u64), &mut to).await?;
     let byte = from.read_u8().await?;

@@ -32,11 +32,13 @@ impl Certificate {
     /// Fails if either text is malformed, if they do not belong together, or if the certificate is
     /// for another host.
     pub(crate) fn parse(
-        (path, chain): (&Path, &[u8]),
-        (key_path, key): (&Path, &[u8]),
+        path: &Path,
+        chain: &[u8],
+        key_path: &Path,
+        key: &[u8],
         host: &HttpsHost,
     ) -> Result<Self, Error> {
-        let key = pair((path, parse_chain(path, chain)?), (key_path, key))?;
+        let key = pair(path, parse_chain(path, chain)?, key_path, key)?;
         let leaf = key.cert.first().cloned().unwrap_or_else(|| Vec::new().into());
         let (Some(fields), Ok(parsed)) = (Fields::parse(&leaf), ParsedCertificate::try_from(&leaf)) else {
             return Err(Error::file(path, DAMAGED));
@@ -64,8 +66,10 @@ impl Certificate {
 /// Combines a chain with a PEM key. The key's certificate is moved to the front, because some
 /// authorities deliver the chain in reverse order.
 fn pair(
-    (path, chain): (&Path, Vec<CertificateDer<'static>>),
-    (key_path, key): (&Path, &[u8]),
+    path: &Path,
+    chain: Vec<CertificateDer<'static>>,
+    key_path: &Path,
+    key: &[u8],
 ) -> Result<CertifiedKey, Error> {
     let key = PrivateKeyDer::from_pem_slice(&pem::normalised(key)).map_err(|_| {
         let reason = "it contains no unencrypted private key in PEM format (BEGIN PRIVATE KEY). To decrypt or \

@@ -33,7 +33,7 @@ impl CertificateFiles {
     pub(crate) fn load(&self) -> Result<Certificate, Error> {
         let chain = certificate::read(&self.cert)?;
         let key = certificate::read(&self.key)?;
-        Certificate::parse((&self.cert, &chain), (&self.key, &key), &self.host)
+        Certificate::parse(&self.cert, &chain, &self.key, &key, &self.host)
     }
 }
 

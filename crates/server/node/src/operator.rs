@@ -204,7 +204,7 @@ impl Operator {
             };
             match self
                 .membership
-                .update(|machine| exchange.on_response(&mut machine.state, address, (news, link_key)))
+                .update(|machine| exchange.on_response(&mut machine.state, address, news, link_key))
             {
                 ExchangeStep::Send(next) => messages = next,
                 ExchangeStep::Done(news, link_key) => return Ok((news, link_key)),

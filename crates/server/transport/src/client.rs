@@ -245,7 +245,7 @@ impl Connector {
     ) -> Result<Stream, TransportError> {
         let current = &*self.locate(listed, link_key);
         let dialling = async {
-            let carrier = self.open_for_client((listed, current), link_key, limits).await?;
+            let carrier = self.open_for_client(listed, current, link_key, limits).await?;
             secure(carrier, current, side, None, limits).await
         };
         let dialled = in_time(current, limits, dialling).await;

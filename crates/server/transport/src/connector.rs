@@ -186,7 +186,8 @@ impl Connector {
     /// and is now at `current`. The caller must apply a timeout.
     pub(crate) async fn open_for_client(
         &self,
-        (listed, current): (&str, &str),
+        listed: &str,
+        current: &str,
         link_key: Option<PublicKey>,
         limits: &Limits,
     ) -> Result<Carrier, TransportError> {

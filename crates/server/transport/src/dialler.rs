@@ -68,7 +68,7 @@ impl Dialler {
     }
 
     async fn connect(&self) -> Result<Stream, TransportError> {
-        call(&self.shared, self.peer, self.class, (&self.side, self.ours)).await
+        call(&self.shared, self.peer, self.class, &self.side, self.ours).await
     }
 
     fn too_slow(&self) -> TransportError {
@@ -123,7 +123,8 @@ async fn call(
     shared: &Shared,
     peer: ReplicaId,
     class: Class,
-    (side, ours): (&ClientSide, PublicKey),
+    side: &ClientSide,
+    ours: PublicKey,
 ) -> Result<Stream, TransportError> {
     let link_key = shared.link_key(peer);
     let address = &*shared.address(peer);

@@ -356,7 +356,7 @@ impl Links {
     ) -> Result<Self, TransportError> {
         let mut port = port.into();
         let listener = port.tcp.take().map(tokio::net::TcpListener::from_std).transpose()?;
-        Self::begin(config, key, (listener.map(ListenerGuard::from), &port.connector), sink, clients)
+        Self::begin(config, key, listener.map(ListenerGuard::from), &port.connector, sink, clients)
     }
 
     /// Like `start`, but listens on a port that stays open after these connections end.
@@ -371,16 +371,14 @@ impl Links {
         clients: Option<mpsc::Sender<ClientConnection>>,
     ) -> Result<Self, TransportError> {
         let listener = port.tcp.as_ref().map(|tcp| tokio::net::TcpListener::from_std(tcp.try_clone()?));
-        Self::begin(config, key, (listener.transpose()?.map(Box::new), &port.connector), sink, clients)
+        Self::begin(config, key, listener.transpose()?.map(Box::new), &port.connector, sink, clients)
     }
 
     fn begin(
         config: LinksConfig,
         key: &LinkKey,
-        (listener, connector): (
-            Option<impl Deref<Target = tokio::net::TcpListener> + Send + 'static>,
-            &Connector,
-        ),
+        listener: Option<impl Deref<Target = tokio::net::TcpListener> + Send + 'static>,
+        connector: &Connector,
         sink: Arc<dyn LinkSink>,
         clients: Option<mpsc::Sender<ClientConnection>>,
     ) -> Result<Self, TransportError> {

@@ -35,7 +35,7 @@ pub(super) struct ChainChecker {
 }
 
 impl ChainChecker {
-    pub(super) const fn new((n, survived): (usize, usize), liars: usize, genesis: Digest) -> Self {
+    pub(super) const fn new(n: usize, survived: usize, liars: usize, genesis: Digest) -> Self {
         Self {
             n,
             survived,

@@ -10,7 +10,8 @@ use outvote_types::{Digest, Message, Phase, ReplicaId, Sequence, View, Vote};
 pub(super) fn on_message(
     from: ReplicaId,
     message: &Message,
-    (disk, found): (&Disk, Option<u64>),
+    disk: &Disk,
+    found: Option<u64>,
     has_block: impl Fn(&Digest) -> bool,
 ) -> CheckResult {
     let (view, lease, what) = match message {
@@ -30,13 +31,13 @@ pub(super) fn on_message(
         Message::NewView(opened) if opened.signed.body.leader == from => {
             // A NEWVIEW may have been signed before a restart, because it is kept for lagging
             // replicas.
-            return promised(from, opened.signed.body.view, None, (disk, None), "NEWVIEW");
+            return promised(from, opened.signed.body.view, None, disk, None, "NEWVIEW");
         }
         Message::Suspect(suspect) if suspect.body.replica == from => (suspect.body.view, None, "SUSPECT"),
         Message::Heartbeat(beat) if beat.body.replica == from => (beat.body.view, None, "HEARTBEAT"),
         _ => return Ok(()),
     };
-    promised(from, view, lease, (disk, found), what)
+    promised(from, view, lease, disk, found, what)
 }
 
 /// Checks that the view is durable (D2), and so is a lease that covers the slot (D3).
@@ -44,7 +45,8 @@ fn promised(
     from: ReplicaId,
     view: View,
     slot: Option<Sequence>,
-    (disk, found): (&Disk, Option<u64>),
+    disk: &Disk,
+    found: Option<u64>,
     what: &str,
 ) -> CheckResult {
     let Some(promise) = disk.promise() else {

@@ -82,7 +82,7 @@ impl Checkers {
             members: n,
             epoch_change: epoch_change::EpochChangeChecker::default(),
             bounds: bounds::BoundsChecker::new(n, tunables),
-            chain: chain::ChainChecker::new((n, survived), liars.len(), genesis),
+            chain: chain::ChainChecker::new(n, survived, liars.len(), genesis),
             is_federated,
             terms: (is_federated && liars.is_empty()).then(raft::RaftChecker::default),
             votes: votes::VoteChecker::default(),
@@ -185,7 +185,7 @@ impl Checkers {
             self.take(verdict);
         }
         let found = self.promises.get(&from).copied();
-        let verdict = disk::on_message(from, message, (disk, found), has_block);
+        let verdict = disk::on_message(from, message, disk, found, has_block);
         self.take(verdict);
     }
 

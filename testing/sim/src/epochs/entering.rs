@@ -199,7 +199,7 @@ impl Epochs {
             StartupStep::Run { me } => {
                 let mut older = self.homes[home].logs.iter_mut().rev().skip(1);
                 let Some((_, log)) = older.find(|(_, log)| !closing(log.found()).is_empty()) else {
-                    self.place_replica(home, (epoch.0 as usize, me.index()), ledger.take());
+                    self.place_replica(home, epoch.0 as usize, me.index(), ledger.take());
                     return false;
                 };
                 log.append(WriteId(0), closing(log.found()));
@@ -265,7 +265,8 @@ impl Epochs {
     fn place_replica(
         &mut self,
         home: usize,
-        (epoch, place): (usize, usize),
+        epoch: usize,
+        place: usize,
         ledger: Option<Ledger<QuerySender>>,
     ) {
         let one = &mut self.homes[home];

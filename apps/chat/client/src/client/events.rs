@@ -218,7 +218,7 @@ async fn poll(
     for RoomSummary { room, next_index, .. } in rooms {
         let keys = device.keyring.room(&room, |record| (record.key_count(), record.progress.rotations));
         let has_new_keys = keys_tried.get(&room) != Some(&keys);
-        match poll_room(session, &device, cursor, (&room, next_index), has_new_keys).await {
+        match poll_room(session, &device, cursor, &room, next_index, has_new_keys).await {
             // The user was removed after the rooms were listed.
             Err(error) if error.is_rejection() => {}
             Err(error) if error.is_retryable() => first_error = first_error.or(Some(error)),
@@ -235,7 +235,8 @@ async fn poll_room(
     session: &ChatSession,
     device: &Device,
     cursor: &mut EventCursor,
-    (room, end): (&str, u64),
+    room: &str,
+    end: u64,
     has_new_keys: bool,
 ) -> Result<Vec<Fetched>, Error> {
     let reader = &device.reader;

@@ -112,7 +112,7 @@ impl DeviceState {
         let me = session.sender()?.key();
         let Proposal { device: key, encryption_key, label } = candidate.device;
         let new = DeviceEntry { key, encryption_key, label };
-        let next = |chain: &Chain| next_list((chain, me), is_listed, vec![new.clone()], Vec::new());
+        let next = |chain: &Chain| next_list(chain, me, is_listed, vec![new.clone()], Vec::new());
         self.change(session, None, next).await.map(|_| key)
     }
 }

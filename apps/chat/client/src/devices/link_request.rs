@@ -55,13 +55,13 @@ impl ChatSession {
                 "this device is {name} already. Enter the code on the new device"
             )));
         }
-        let new_device = NewDevice::new(self, (&first.person, &first.name), label)?;
+        let new_device = NewDevice::new(self, &first.person, &first.name, label)?;
         let timed_out = |_| {
             Err(Error::pending(
                 "the other device has not confirmed yet. If it confirms later, this device will be linked",
             ))
         };
-        let linked = timeout(LINK_TIMEOUT, handshake(&new_device, (code, &link), &first, on_progress)).await;
+        let linked = timeout(LINK_TIMEOUT, handshake(&new_device, code, &link, &first, on_progress)).await;
         let mut devices = linked.unwrap_or_else(timed_out).map_err(|error| new_device.roll_back(error))?;
         // The handshake has authenticated the name.
         devices.report.name.clone_from(&first.name);
@@ -94,7 +94,8 @@ fn not_added() -> Error {
 /// Answers both offers, shows the digits, and waits for the list that adds this device.
 async fn handshake(
     new_device: &NewDevice,
-    (code, link): (&OfferCode, &PairingSecret),
+    code: &OfferCode,
+    link: &PairingSecret,
     first: &OfferView,
     on_progress: impl Fn(LinkProgress<'_>),
 ) -> Result<DeviceState, Error> {

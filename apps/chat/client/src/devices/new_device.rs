@@ -25,7 +25,8 @@ impl NewDevice {
     /// Makes a new key for a device of `person`. An earlier key for the name is moved aside.
     pub(crate) fn new(
         session: &ChatSession,
-        (person, name): (&PublicKey, &str),
+        person: &PublicKey,
+        name: &str,
         label: Option<&str>,
     ) -> Result<Self, Error> {
         let identities = Identities::of(&session.dir);

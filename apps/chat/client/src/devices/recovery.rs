@@ -23,7 +23,7 @@ impl DeviceState {
         session.require_keyring()?.update(|data| data.unshared_code = Hex::of(&code.keys().public_key()))?;
         let is_kept = |key: &PublicKey, record: &DeviceRecord| is_listed(key, record) && !record.is_code;
         let next =
-            |chain: &Chain| next_list((chain, me), is_kept, Vec::new(), vec![code.listed(&chain.person())]);
+            |chain: &Chain| next_list(chain, me, is_kept, Vec::new(), vec![code.listed(&chain.person())]);
         self.change(session, None, next).await.map(drop)
     }
 
@@ -89,7 +89,7 @@ impl<'a> Recovery<'a> {
         if self.list_old_key(&user_session, devices).await? {
             return make_default(&user_session, devices).map(|()| user_session);
         }
-        let new_device = NewDevice::new(session, (&devices.report.person, &devices.report.name), label)?;
+        let new_device = NewDevice::new(session, &devices.report.person, &devices.report.name, label)?;
         match self.list(&new_device.session, devices, new_device.listed.clone()).await {
             Ok(()) => new_device.commit(devices),
             Err(error) => Err(new_device.roll_back(error)),

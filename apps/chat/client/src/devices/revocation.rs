@@ -20,7 +20,7 @@ impl DeviceState {
                     "another device has just made the same change, so there is nothing left to remove",
                 ));
             }
-            next_list((chain, me), is_kept, Vec::new(), Vec::new())
+            next_list(chain, me, is_kept, Vec::new(), Vec::new())
         };
         self.change(session, None, next).await.map(drop)
     }

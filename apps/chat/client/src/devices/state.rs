@@ -220,7 +220,8 @@ pub(crate) async fn catch_up(
 /// Builds the next device list from the keys that pass `is_kept`, plus the new devices and codes.
 /// This device also gives itself a label if it has none.
 pub(crate) fn next_list(
-    (chain, me): (&Chain, PublicKey),
+    chain: &Chain,
+    me: PublicKey,
     is_kept: impl Fn(&PublicKey, &DeviceRecord) -> bool,
     mut devices: Vec<DeviceEntry>,
     codes: Vec<DeviceEntry>,

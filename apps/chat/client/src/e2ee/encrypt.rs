@@ -186,7 +186,7 @@ impl Device {
             } else if let Some(title) =
                 title.filter(|_| state.checked.key(state.seal.number).is_some_and(|key| key.person == me))
             {
-                self.post_title(session, &state, (&title, false)).await?;
+                self.post_title(session, &state, &title, false).await?;
             } else {
                 return Ok(state);
             }
@@ -227,7 +227,8 @@ impl Device {
         &self,
         session: &ChatSession,
         state: &KeyState,
-        (title, is_new): (&TitleEntry, bool),
+        title: &TitleEntry,
+        is_new: bool,
     ) -> Result<Sent, Error> {
         let sent = self
             .post_encrypted(session, state, &if is_new { title.renaming() } else { title.encode() })
@@ -266,7 +267,7 @@ impl Device {
             }
             let state = self.make_usable(session, state).await?;
             if newer_title(state.seal.number).is_some() {
-                self.post_title(session, &state, (&title, false)).await?;
+                self.post_title(session, &state, &title, false).await?;
             }
             Ok::<(), Error>(())
         };
@@ -338,7 +339,7 @@ impl Device {
                 "the room's encryption key changed while the room was being renamed. Try again",
             ));
         }
-        let sent = self.post_title(session, &state, (&TitleEntry { number, title }, true)).await?;
+        let sent = self.post_title(session, &state, &TitleEntry { number, title }, true).await?;
         Ok(Sent { answer: ChatAnswer::RoomRenamed { room }, ..sent })
     }
 }

@@ -221,10 +221,10 @@ impl Device {
         let mut after = 0;
         while after < checked.number() {
             let rotations = self.rotations(room, after, code).await?;
-            self.unwrap_keys(room, &checked, (after, &rotations), secrets)?;
+            self.unwrap_keys(room, &checked, after, &rotations, secrets)?;
             after += rotations.len() as u64;
         }
-        self.fetch_shares(room, &checked, (code, secrets), 0).await?;
+        self.fetch_shares(room, &checked, code, secrets, 0).await?;
         self.find_title(room, &checked).await
     }
 }

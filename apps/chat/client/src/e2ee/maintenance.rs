@@ -97,7 +97,7 @@ impl Keyring {
     /// Returns the encryption key of a device that is about to be added to a device list.
     pub(crate) fn first_encryption_key(&self) -> Result<[u8; 32], Error> {
         self.update(|data| {
-            let (key, _) = data.next_encryption_key(([0; 32], 0));
+            let (key, _) = data.next_encryption_key([0; 32], 0);
             // The device list publishes this key, so it uses up no version.
             data.key_version = Some(0);
             key
@@ -108,7 +108,7 @@ impl Keyring {
 impl KeyringData {
     /// Returns the encryption key that this device should use, given the key and the version that
     /// the replicas list. Also returns a warning, once, if somebody else has set that key.
-    fn next_encryption_key(&mut self, (current, version): ([u8; 32], u32)) -> ([u8; 32], Option<Notice>) {
+    fn next_encryption_key(&mut self, current: [u8; 32], version: u32) -> ([u8; 32], Option<Notice>) {
         let now = now_us();
         let own = self.secrets.iter_mut().find(|secret| secret.encryption_key() == Some(current));
         let is_unknown = own.map(|own| own.is_set = true).is_none() && current != [0; 32];
@@ -154,14 +154,14 @@ impl Device {
             .key(&self.key())
             .map_or(([0; 32], 0), |known| (known.encryption_key, known.version));
         // The key's secret and version are on disk before the key is submitted.
-        let (key, warning) = self.keyring.update(|data| data.next_encryption_key((current, version)))?;
+        let (key, warning) = self.keyring.update(|data| data.next_encryption_key(current, version))?;
         if let Some(warning) = warning {
             self.reader.notify_once(&format!("copy {version}"), &warning);
         }
         if key != current {
             let version = version.saturating_add(1);
             session.submit(Some(&self.keys), &ChatOperation::SetEncryptionKey { key, version }).await?;
-            self.keyring.update(|data| data.next_encryption_key((key, version)))?;
+            self.keyring.update(|data| data.next_encryption_key(key, version))?;
         }
         Ok(key)
     }
@@ -172,7 +172,8 @@ impl Device {
         &self,
         room: &str,
         checked: &KeyHistory,
-        (after, rotations): (u64, &[Rotation]),
+        after: u64,
+        rotations: &[Rotation],
     ) {
         let own = (after + 1..).zip(rotations).filter(|(_, rotation)| rotation.device == self.key());
         let mut ids = own.filter_map(|(number, _)| Some(checked.key(number)?.id));

@@ -175,7 +175,7 @@ impl Device {
         self.check_origin(room, &checked).await?;
         let shares = self.keyring.room(room, |data| data.progress.shares);
         if shares < status.shares {
-            let is_any = self.fetch_shares(room, &checked, (self.key(), &self.secrets()), shares).await?;
+            let is_any = self.fetch_shares(room, &checked, self.key(), &self.secrets(), shares).await?;
             self.keyring.cache(|data| {
                 let progress = &mut data.room(room).progress;
                 progress.shares = progress.shares.max(status.shares);
@@ -224,8 +224,8 @@ impl Device {
                 return Err(verification_failed(VerificationError::Lie(Lie::Fork)));
             }
             self.check_pin(room, &checked)?;
-            self.report_unknown_rotations(room, &checked, (after, &rotations));
-            self.unwrap_keys(room, &checked, (after, &rotations), &self.secrets())?;
+            self.report_unknown_rotations(room, &checked, after, &rotations);
+            self.unwrap_keys(room, &checked, after, &rotations, &self.secrets())?;
             self.keyring
                 .cache(|data| data.store_rotations(room, &checked, &names))?
                 .map_err(verification_failed)?;
@@ -260,7 +260,8 @@ impl Device {
         &self,
         room: &str,
         checked: &KeyHistory,
-        (after, rotations): (u64, &[Rotation]),
+        after: u64,
+        rotations: &[Rotation],
         secrets: &[DecryptionKey],
     ) -> Result<(), Error> {
         let keys = (after + 1..).zip(rotations).filter_map(|(number, rotation)| {
@@ -277,7 +278,8 @@ impl Device {
         &self,
         room: &str,
         checked: &KeyHistory,
-        (reader, secrets): (PublicKey, &[DecryptionKey]),
+        reader: PublicKey,
+        secrets: &[DecryptionKey],
         first: u64,
     ) -> Result<bool, Error> {
         let mut after = first;

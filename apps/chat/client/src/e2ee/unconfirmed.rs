@@ -19,7 +19,8 @@ impl Device {
     pub(crate) fn decrypt_unconfirmed(
         &self,
         state: &KeyState,
-        (person, device): (&PublicKey, &PublicKey),
+        person: &PublicKey,
+        device: &PublicKey,
         content: &[u8],
     ) -> Option<Vec<u8>> {
         let message = EncryptedMessage::read(content).filter(|message| message.rotation == state.seal.id)?;

@@ -27,7 +27,7 @@ impl Reader {
     ) -> Result<Digest, Error> {
         let cannot_write = |error| files::cannot("write", path, &error);
         let output = Replacement::begin(path, 0o644).map_err(cannot_write)?;
-        let digest = self.write_file(room, entry, (output.file(), path), progress).await?;
+        let digest = self.write_file(room, entry, output.file(), path, progress).await?;
         output.keep().map_err(cannot_write)?;
         Ok(digest)
     }
@@ -38,11 +38,12 @@ impl Reader {
         &self,
         room: &str,
         entry: &EntryView,
-        (mut output, path): (&File, &Path),
+        mut output: &File,
+        path: &Path,
         progress: Progress,
     ) -> Result<Digest, Error> {
         match Content::read(&entry.content) {
-            Some(Content::Blob(file)) => self.write_blob(&file, (output, path), progress).await,
+            Some(Content::Blob(file)) => self.write_blob(&file, output, path, progress).await,
             Some(Content::File(file)) => {
                 let bytes = self.download(room, entry, &file).await?;
                 output.write_all(&bytes).map_err(|error| files::cannot("write", path, &error))?;
@@ -55,7 +56,8 @@ impl Reader {
     async fn write_blob(
         &self,
         file: &BlobAttachment,
-        (mut output, path): (&File, &Path),
+        mut output: &File,
+        path: &Path,
         progress: Progress,
     ) -> Result<Digest, Error> {
         let layout = file.layout().ok_or_else(|| mismatch(&file.name))?;

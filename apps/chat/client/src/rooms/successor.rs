@@ -22,7 +22,7 @@ pub async fn find_successor(
     let anchor = Anchor::from_hints(&Invitation::hints_in(link));
     let web_app = Invitation::web_address_in(link);
     // A link that leads nowhere is reported later, as one for another chat.
-    let found = Successor::find(dir, (cluster, anchor), &replicas, web_app.as_deref()).await.ok().flatten();
+    let found = Successor::find(dir, cluster, anchor, &replicas, web_app.as_deref()).await.ok().flatten();
     match found {
         Some(successor) if successor.is_rival() => Err(Error::new(
             ErrorKind::Tampering,

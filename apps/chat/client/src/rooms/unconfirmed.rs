@@ -69,7 +69,7 @@ impl Device {
             writers.insert(device, writer.clone());
             let Some((key, author)) = writer else { continue };
             let content = match &state {
-                Some(state) => self.decrypt_unconfirmed(state, (&key, &device), &content),
+                Some(state) => self.decrypt_unconfirmed(state, &key, &device, &content),
                 None => Some(content),
             };
             let is_text = |content: &Vec<u8>| matches!(Content::read(content), Some(Content::Text { .. }));

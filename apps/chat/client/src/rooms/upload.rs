@@ -71,7 +71,8 @@ impl ChatSession {
     pub async fn send_file(
         &self,
         room: &str,
-        (mut attachment, source): (Attachment, impl Read + Seek + Send + 'static),
+        mut attachment: Attachment,
+        source: impl Read + Seek + Send + 'static,
         progress: Progress,
     ) -> Result<Sent, Error> {
         let measuring =
@@ -107,7 +108,7 @@ impl ChatSession {
             return Err(unexpected_response());
         };
         let saving = on_blocking_thread(move || {
-            upload.upload.save_file((room, notify.into_inner()), file, source).map(|record| (upload, record))
+            upload.upload.save_file(room, notify.into_inner(), file, source).map(|record| (upload, record))
         });
         let (upload, record) = saving.await?;
         upload.finish(self, record, progress).await

@@ -28,10 +28,10 @@ impl Device {
         match operation {
             Op::Post { ref room, ref text } => {
                 let content = Content::text(text).encode();
-                self.post(session, queued, (room, BoundedVec::default(), &content), &operation).await
+                self.post(session, queued, room, BoundedVec::default(), &content, &operation).await
             }
             Op::PostContent { ref room, ref notify, ref content } => {
-                self.post(session, queued, (room, notify.clone(), content), &operation).await
+                self.post(session, queued, room, notify.clone(), content, &operation).await
             }
             Op::PostBlob { .. } => self.post_blob(session, operation).await,
             Op::CreateRoom { ref room, .. } if self.keyring.is_encrypted(room) => {
@@ -141,7 +141,9 @@ impl Device {
         &self,
         session: &ChatSession,
         queued: &QueuedOperation,
-        (room, notify, content): (&str, BoundedVec<PublicKey, MAX_NOTIFIED>, &[u8]),
+        room: &str,
+        notify: BoundedVec<PublicKey, MAX_NOTIFIED>,
+        content: &[u8],
         plain: &ChatOperation,
     ) -> Result<Sent, Error> {
         let queue = session.queue()?;

@@ -186,7 +186,7 @@ impl<'a> Importer<'a> {
             match step {
                 Step::Requests(envelopes) => {
                     let on_progress = move |more| on_progress(done + more);
-                    send_envelopes(&pipeline, (room, mode), envelopes, &mut outcome, on_progress).await?;
+                    send_envelopes(&pipeline, room, mode, envelopes, &mut outcome, on_progress).await?;
                 }
                 Step::Blob(message) => Box::pin(blobs.send(*message, &mut outcome)).await?,
             }
@@ -247,7 +247,8 @@ fn steps_of(plan: ImportPlan) -> Vec<Step> {
 /// Sends requests in order. `on_progress` receives the number of finished operations.
 pub(super) async fn send_envelopes(
     pipeline: &Pipeline<'_>,
-    (room, mode): (&str, ImportMode),
+    room: &str,
+    mode: ImportMode,
     envelopes: Vec<Envelope>,
     outcome: &mut ImportOutcome,
     on_progress: impl FnMut(usize),

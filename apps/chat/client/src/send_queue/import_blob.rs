@@ -92,7 +92,7 @@ impl BlobSender<'_> {
         };
         let post = Envelope { operations: vec![PlannedOperation { operation, ..planned }] };
         let before = outcome.posted;
-        send_envelopes(self.pipeline, (self.room, self.mode), vec![post], outcome, |_| {}).await?;
+        send_envelopes(self.pipeline, self.room, self.mode, vec![post], outcome, |_| {}).await?;
         if outcome.posted == before {
             return self.release(outcome).await;
         }

@@ -157,7 +157,8 @@ impl LockedUpload {
     /// Stores a file as a blob, encrypted if `file` has a key, and returns the new upload's record.
     pub(crate) fn save_file(
         &self,
-        (room, notify): (String, Vec<PublicKey>),
+        room: String,
+        notify: Vec<PublicKey>,
         file: BlobAttachment,
         source: impl Read,
     ) -> Result<UploadRecord, Error> {

@@ -50,6 +50,6 @@ impl<'a> EntryReader<'a> {
 
     pub(super) fn read(&mut self, room: &str, index: u64) -> std::result::Result<EntryView, Refusal> {
         let state = self.state;
-        state.entry_view((room, index), |author| self.name(author))
+        state.entry_view(room, index, |author| self.name(author))
     }
 }

@@ -27,7 +27,8 @@ pub(super) fn apply(
     context: &Context,
     acting: &ActingDevice,
     offer: Offer<'_>,
-    (person, list): (PublicKey, u32),
+    person: PublicKey,
+    list: u32,
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let mut room = state.read().load_room(offer.room)?;
@@ -45,7 +46,7 @@ pub(super) fn apply(
     let head = keep(acting, &room.name, head, context.author, state)?;
     add_joiner(&room.name, head, &person, offer.first_key, state)?;
     room.admit_member(context, &person, state);
-    room.note(context, person, (Change::Invited, WallTime(0)), state)?;
+    room.note(context, person, Change::Invited, WallTime(0), state)?;
     Ok(ChatAnswer::Admitted {})
 }
 
@@ -54,7 +55,9 @@ pub(super) fn link(
     context: &Context,
     acting: &ActingDevice,
     room: &LoadedRoom,
-    (key, offer, label): (&PublicKey, Offer<'_>, &str),
+    key: &PublicKey,
+    offer: Offer<'_>,
+    label: &str,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
     let is_plain = (offer.previous, offer.first_key) == (Digest::ZERO, 0);
@@ -81,7 +84,8 @@ pub(super) fn guest(
     context: &Context,
     acting: &ActingDevice,
     opens: &Opens,
-    (name, previous): (&str, Digest),
+    name: &str,
+    previous: Digest,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
     let Opens::Room { room, first_key, .. } = opens;
@@ -169,7 +173,8 @@ fn add_joiner(
     }
     sealing::add_roster_entry(
         room,
-        (person, true),
+        person,
+        true,
         if first_key == FROM_NOW_ON { head.number + 1 } else { first_key },
         state,
     )?;

@@ -28,7 +28,8 @@ const RELEASED_AT_ONCE: usize = 64;
 pub(super) fn reserve(
     context: &Context,
     typed: &str,
-    (digest, size): (Digest, u64),
+    digest: Digest,
+    size: u64,
     state: &mut Writer<'_, '_>,
 ) -> Result {
     if size > MAX_BLOB_BYTES {
@@ -43,7 +44,7 @@ pub(super) fn reserve(
     let bytes = blob.charged_bytes();
     let quota = state.read().storage_quota()?;
     charge(&author, bytes, quota, state)?;
-    quota::count_for_author(context, QuotaKind::ReservedBytes, (bytes, RESERVED_BYTES_A_DAY), state)?;
+    quota::count_for_author(context, QuotaKind::ReservedBytes, bytes, RESERVED_BYTES_A_DAY, state)?;
     let id = BlobId::new(sequence, position, digest);
     state.save(&rows::blob(id), &blob);
     if state.read().rules()?.charges_inviters() {
@@ -162,7 +163,9 @@ fn end_reservation(id: BlobId, blob: &StoredBlob, state: &mut Writer<'_, '_>) ->
 pub(super) fn post(
     context: &Context,
     rules: Rules,
-    (typed, notify, content): (&str, Vec<PublicKey>, Vec<u8>),
+    typed: &str,
+    notify: Vec<PublicKey>,
+    content: Vec<u8>,
     attached: &MessageBlob,
     state: &mut Writer<'_, '_>,
 ) -> Result {

@@ -61,7 +61,7 @@ pub(super) fn make_only_owner(
     room.staff.set(&person, Role::Owner);
     room.staff.claim = None;
     room.save_staff(state);
-    room.note(context, person, (as_change(Role::Owner), WallTime(0)), state)?;
+    room.note(context, person, as_change(Role::Owner), WallTime(0), state)?;
     end_links_of_members(rules, room, state)
 }
 

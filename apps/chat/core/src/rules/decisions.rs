@@ -38,7 +38,7 @@ pub(super) fn apply(
 ) -> Outcome<ChatAnswer> {
     let statement = decision.statement();
     let remaining: Option<Remaining> = state.read().load(&keys::unfinished_decision(&statement))?;
-    store(context, (statement, approval), remaining.is_some(), state)?;
+    store(context, statement, approval, remaining.is_some(), state)?;
     let (Decision::ReleaseFiles { person, .. } | Decision::TransferLobby { person }) = decision;
     state.read().identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
     if remaining.is_none()
@@ -50,7 +50,7 @@ pub(super) fn apply(
         Decision::ReleaseFiles { with_guests, .. } => {
             let before = BlobId::new(context.sequence, context.position, Digest::ZERO);
             let remaining = remaining.unwrap_or(Remaining { from: BlobId::MIN, before });
-            release_files(&statement, (person, with_guests), remaining, state)
+            release_files(&statement, person, with_guests, remaining, state)
         }
         Decision::TransferLobby { .. } => transfer_lobby(&Context { author: person, ..*context }, state),
     }
@@ -59,7 +59,8 @@ pub(super) fn apply(
 /// Verifies an approval, and stores it unless the replica has signed a newer one.
 fn store(
     context: &Context,
-    (statement, approval): (Digest, &GivenApproval),
+    statement: Digest,
+    approval: &GivenApproval,
     is_used: bool,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
@@ -106,7 +107,8 @@ fn use_approvals(
 /// G68: releases the user's blobs among the next remaining ones.
 fn release_files(
     statement: &Digest,
-    (person, with_guests): (PublicKey, bool),
+    person: PublicKey,
+    with_guests: bool,
     remaining: Remaining,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<ChatAnswer> {

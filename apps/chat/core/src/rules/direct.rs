@@ -17,9 +17,9 @@ pub(super) fn apply(context: &Context, person: PublicKey, state: &mut Writer<'_,
     if state.read().find_room(&name)?.is_none() {
         if person == me {
             // G65: a user has only one notebook, and other names must not be able to withhold it.
-            quota::count(context, (QuotaKind::NewDirects, &me.0), (1, NEW_DIRECTS_A_DAY), state)?;
+            quota::count(context, QuotaKind::NewDirects, &me.0, 1, NEW_DIRECTS_A_DAY, state)?;
         } else {
-            quota::count_for_author(context, QuotaKind::NewDirects, (1, NEW_DIRECTS_A_DAY), state)?;
+            quota::count_for_author(context, QuotaKind::NewDirects, 1, NEW_DIRECTS_A_DAY, state)?;
         }
         let record =
             Room { access: Access::InviteOnly, owner: me, created: context.time, next_index: 0, members: 0 };

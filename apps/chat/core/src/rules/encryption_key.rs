@@ -14,7 +14,8 @@ const KEYS_A_DAY: u64 = 4;
 pub(super) fn apply(
     context: &Context,
     acting: &ActingDevice,
-    (key, version): ([u8; 32], u32),
+    key: [u8; 32],
+    version: u32,
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let signed = acting.signed()?;
@@ -23,7 +24,7 @@ pub(super) fn apply(
     if version != next {
         return Err(Refusal::Device(DeviceRefusal::NextVersion(next)));
     }
-    quota::count(context, (QuotaKind::EncryptionKeys, &acting.device.0), (1, KEYS_A_DAY), state)?;
+    quota::count(context, QuotaKind::EncryptionKeys, &acting.device.0, 1, KEYS_A_DAY, state)?;
     device.known.encryption_key = key;
     device.known.version = version;
     state.save(&keys::device(&acting.device), &device);

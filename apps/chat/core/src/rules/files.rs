@@ -46,11 +46,13 @@ pub(super) fn put(context: &Context, typed: &str, piece: Piece<'_>, state: &mut 
         // rather than the last.
         None => {
             let bytes = u64::from(piece.size);
-            quota::count_for_author(context, QuotaKind::BytesOfPerson, (bytes, PERSON_BYTES_A_DAY), state)?;
+            quota::count_for_author(context, QuotaKind::BytesOfPerson, bytes, PERSON_BYTES_A_DAY, state)?;
             quota::count(
                 context,
-                (QuotaKind::BytesInRoom, room.name.as_bytes()),
-                (bytes, ROOM_BYTES_A_DAY),
+                QuotaKind::BytesInRoom,
+                room.name.as_bytes(),
+                bytes,
+                ROOM_BYTES_A_DAY,
                 state,
             )?;
             // A different size means a different file. Delete the old pieces now, because nothing

@@ -29,7 +29,8 @@ pub(super) fn create(
     acting: &ActingDevice,
     key: PublicKey,
     opens: Opens,
-    (until, label): (WallTime, String),
+    until: WallTime,
+    label: String,
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let Opens::Room { room: typed, previous, first_key, uses } = opens;
@@ -50,7 +51,7 @@ pub(super) fn create(
         return Err(Refusal::InvitationInvalid(InvitationState::Expired));
     }
     let offer = admit::Offer { room: &typed, previous, first_key };
-    admit::link(context, acting, &room, (&key, offer, &label), state)?;
+    admit::link(context, acting, &room, &key, offer, &label, state)?;
     make_room(&room.name, context.time, state)?;
     let invitation = StoredInvitation {
         by: context.author,
@@ -91,7 +92,8 @@ pub(super) fn redeem(
     context: &Context,
     acting: &ActingDevice,
     name: &str,
-    (salt, previous): ([u8; 32], Digest),
+    salt: [u8; 32],
+    previous: Digest,
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let rules = state.read().rules()?;
@@ -104,7 +106,7 @@ pub(super) fn redeem(
     let person = context.session;
     let context = &Context { author: person, ..*context };
     if let Some(owner_invitation) = state.read().owner_invitation(&key)? {
-        return owners::take(context, (key, owner_invitation), name, state);
+        return owners::take(context, key, owner_invitation, name, state);
     }
     let mut invitation =
         state.read().invitation(&key)?.ok_or(Refusal::InvitationInvalid(InvitationState::Unknown))?;
@@ -125,11 +127,11 @@ pub(super) fn redeem(
             }
         }
         presence::check_in(context, state)?;
-        admit::guest(context, acting, &invitation.opens, (name, previous), state)?;
+        admit::guest(context, acting, &invitation.opens, name, previous, state)?;
         room.admit_member(context, &person, state);
         // Public rooms get no notices about users who join or leave.
         if room.record.access == Access::InviteOnly {
-            room.note(context, person, (Change::Joined, WallTime(0)), state)?;
+            room.note(context, person, Change::Joined, WallTime(0), state)?;
         }
         // The limit counts distinct users, so a user who leaves and rejoins is not counted twice.
         if invitation.guests.iter().all(|(guest, _)| *guest != person) {

@@ -20,7 +20,7 @@ pub(super) fn apply(context: &Context, typed: &str, member: PublicKey, state: &m
     // Inviting an existing member succeeds and changes nothing.
     if state.read().member(&room.name, &member)?.is_none() {
         room.admit_member(context, &member, state);
-        room.note(context, member, (Change::Invited, WallTime(0)), state)?;
+        room.note(context, member, Change::Invited, WallTime(0), state)?;
     }
     Ok(ChatAnswer::Invited { room: room.name, member })
 }

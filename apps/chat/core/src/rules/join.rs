@@ -24,7 +24,7 @@ pub(super) fn apply(context: &Context, typed: &str, state: &mut Writer<'_, '_>) 
     room.admit_member(context, &person, state);
     // Public rooms get no notices about users who join or leave.
     if room.record.access == Access::InviteOnly {
-        room.note(context, person, (Change::Joined, WallTime(0)), state)?;
+        room.note(context, person, Change::Joined, WallTime(0), state)?;
     }
     Ok(ChatAnswer::Joined { room: room.name })
 }

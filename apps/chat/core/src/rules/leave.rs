@@ -26,7 +26,7 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
     if room.record.access == Access::InviteOnly
         || !polls::open_polls_of(context, &room.name, &person, state.read())?.is_empty()
     {
-        room.note(context, person, (Change::Left, WallTime(0)), state)?;
+        room.note(context, person, Change::Left, WallTime(0), state)?;
     }
     if rules.has_links() {
         // G23: leaving invalidates the links that the user created.

@@ -154,43 +154,41 @@ fn dispatch(
         Op::Invite { room, member } => invite::apply(context, &room, member, state),
         Op::CreateTicket { key, opens, until, label } => {
             acting.record_link_creator(&key, state)?;
-            invitations::create(context, acting, key, opens, (until, label), state)
+            invitations::create(context, acting, key, opens, until, label, state)
         }
         Op::RedeemTicket { name, encryption_key, previous } => {
-            invitations::redeem(context, acting, &name, (encryption_key, previous), state)
+            invitations::redeem(context, acting, &name, encryption_key, previous, state)
         }
         Op::Revoke { key } => invitations::revoke(context, key, state),
         Op::SetRole { room, person, role } => roles::apply(context, rules, &room, person, role, state),
         Op::Remove { room, member } => remove::apply(context, rules, &room, member, state),
         Op::Restrict { room, person, what, until } => {
-            mute_and_ban::apply(context, rules, &room, person, (what, until), state)
+            mute_and_ban::apply(context, rules, &room, person, what, until, state)
         }
         Op::ClaimRoom { room } => claim::apply(context, rules, &room, state),
         Op::Admit { room, previous, person, list, first_key } => {
             let offer = admit::Offer { room: &room, previous, first_key };
-            admit::apply(context, acting, offer, (person, list), state)
+            admit::apply(context, acting, offer, person, list, state)
         }
         Op::RotateKey { room, previous, readers, roster, commitment, signature, wrapped } => {
             let header = RotationHeader { device: acting.device, room: &room, previous, roster, commitment };
             rotate::apply(context, &rotate::Fields { header, readers, signature, wrapped: &wrapped }, state)
         }
         Op::RequestKeys { room, first, last } => {
-            share::request(context, acting.device, &room, (first, last), state)
+            share::request(context, acting.device, &room, first, last, state)
         }
         Op::ShareKeys { room, device, first, last, sealed } => {
-            share::share(context, &room, (device, first, last), &sealed, state)
+            share::share(context, &room, device, first, last, &sealed, state)
         }
-        Op::SetEncryptionKey { key, version } => {
-            encryption_key::apply(context, acting, (key, version), state)
-        }
+        Op::SetEncryptionKey { key, version } => encryption_key::apply(context, acting, key, version, state),
         Op::SetDevices { list } => set_devices::apply(context, acting, &list, state),
-        Op::OfferDevice { key, until } => offers::offer(context, acting, (key, until), state),
+        Op::OfferDevice { key, until } => offers::offer(context, acting, key, until, state),
         Op::ProposeDevice { encryption_key, label } => offers::propose(context, encryption_key, label, state),
         Op::SetPush { subscription } => push::apply(context, acting, subscription, state),
-        Op::ReserveBlob { room, digest, size } => blobs::reserve(context, &room, (digest, size), state),
+        Op::ReserveBlob { room, digest, size } => blobs::reserve(context, &room, digest, size, state),
         Op::PostBlob { room, notify, content, id, approvals } => {
             let blob = MessageBlob { id, approvals: approvals.into_inner() };
-            blobs::post(context, rules, (&room, notify.into_inner(), content.into_inner()), &blob, state)
+            blobs::post(context, rules, &room, notify.into_inner(), content.into_inner(), &blob, state)
         }
         Op::SetProfile { display_name, picture, shares_reading } => {
             let change = profile::Change {

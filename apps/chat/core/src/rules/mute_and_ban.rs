@@ -15,7 +15,8 @@ pub(super) fn apply(
     rules: Rules,
     typed: &str,
     person: PublicKey,
-    (what, until): (Restriction, WallTime),
+    what: Restriction,
+    until: WallTime,
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let mut room = state.read().load_room(typed)?;
@@ -49,6 +50,6 @@ pub(super) fn apply(
         // G88: the user could otherwise return under a new name, through a link to any other room.
         state.save(&keys::links_ended(&person), &context.time);
     }
-    room.note(context, person, (change, until), state)?;
+    room.note(context, person, change, until, state)?;
     Ok(ChatAnswer::Restricted { room: room.name, person, what, until_us: until.0 })
 }

@@ -16,7 +16,8 @@ const OFFER_US: u64 = 10 * 60 * 1_000_000;
 pub(super) fn offer(
     context: &Context,
     acting: &ActingDevice,
-    (key, until): (PublicKey, WallTime),
+    key: PublicKey,
+    until: WallTime,
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let person = context.author;

@@ -71,7 +71,7 @@ fn replace(
     if state.read().is_key_taken(key)? {
         return Err(Refusal::Device(DeviceRefusal::KeyTaken));
     }
-    quota::count(context, (QuotaKind::OwnerLinks, &member.0), (1, LINKS_A_DAY), state)?;
+    quota::count(context, QuotaKind::OwnerLinks, &member.0, 1, LINKS_A_DAY, state)?;
     if let Some(owner) = state.read().owner_of(member)? {
         state.save(&keys::earlier_owner_of(member), &owner);
     }
@@ -88,7 +88,8 @@ fn save(member: &PublicKey, key: &PublicKey, state: &mut Writer<'_, '_>) {
 /// name if they have none. The context's author is that user.
 pub(super) fn take(
     context: &Context,
-    (key, owner_invitation): (PublicKey, OwnerInvitation),
+    key: PublicKey,
+    owner_invitation: OwnerInvitation,
     name: &str,
     state: &mut Writer<'_, '_>,
 ) -> Result {

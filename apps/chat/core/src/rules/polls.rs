@@ -22,7 +22,7 @@ pub(super) fn on_posted(
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
     let records = state.read();
-    let entry = records.entry_view((room, index), |author| records.name_of(author))?;
+    let entry = records.entry_view(room, index, |author| records.name_of(author))?;
     let is_encrypted = EncryptedMessage::is_kind_of(&entry.content) && records.head(room)?.is_some();
     let plain = (!is_encrypted).then_some(&entry.content[..]);
     match PollTag::of(&entry.notify, &entry.content) {
@@ -34,12 +34,12 @@ pub(super) fn on_posted(
         }
         Some(PollTag::Vote { poll }) => {
             let stored = records.poll(room, poll)?;
-            check_vote(context, &stored, (&entry.notify, &entry.content), is_encrypted)?;
+            check_vote(context, &stored, &entry.notify, &entry.content, is_encrypted)?;
             if is_encrypted && records.rules()?.binds_votes_to_poll_key() {
                 check_key(&entry, &records.entry(room, poll)?)?;
             }
-            count_vote(context, (room, poll), state)?;
-            list((room, poll), stored, &entry, state);
+            count_vote(context, room, poll, state)?;
+            list(room, poll, stored, &entry, state);
         }
         None => {}
     }
@@ -89,7 +89,8 @@ fn check_poll(
 fn check_vote(
     context: &Context,
     poll: &StoredPoll,
-    (notify, content): (&[PublicKey], &[u8]),
+    notify: &[PublicKey],
+    content: &[u8],
     is_encrypted: bool,
 ) -> Outcome<()> {
     if poll.is_closed(context.time) {
@@ -105,7 +106,7 @@ fn check_vote(
 }
 
 /// G77: counts the author's votes in this poll, and records where the author has voted.
-fn count_vote(context: &Context, (room, poll): (&str, u64), state: &mut Writer<'_, '_>) -> Outcome<()> {
+fn count_vote(context: &Context, room: &str, poll: u64, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let voter = keys::voter(room, poll, &context.author);
     let count: u8 = state.read().load(&voter)?.unwrap_or(0);
     if count >= VOTES_PER_USER_MAX {
@@ -119,7 +120,7 @@ fn count_vote(context: &Context, (room, poll): (&str, u64), state: &mut Writer<'
 }
 
 /// Adds an entry to a poll's list of votes, and to its digest.
-fn list((room, poll): (&str, u64), stored: StoredPoll, entry: &EntryView, state: &mut Writer<'_, '_>) {
+fn list(room: &str, poll: u64, stored: StoredPoll, entry: &EntryView, state: &mut Writer<'_, '_>) {
     state.save(&keys::vote(room, poll, entry.index), &entry.index);
     let digest = poll_digest(Some(stored.digest), entry);
     state.save(
@@ -149,14 +150,15 @@ pub(super) fn open_polls_of(
 /// G82: lists the notice of a user's departure among the votes of that user's open polls.
 pub(super) fn on_departure(
     context: &Context,
-    (room, notice): (&str, u64),
+    room: &str,
+    notice: u64,
     person: &PublicKey,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
     for (poll, stored) in open_polls_of(context, room, person, state.read())? {
         let records = state.read();
-        let entry = records.entry_view((room, notice), |author| records.name_of(author))?;
-        list((room, poll), stored, &entry, state);
+        let entry = records.entry_view(room, notice, |author| records.name_of(author))?;
+        list(room, poll, stored, &entry, state);
         state.0.delete(&keys::voted_in(room, person, poll));
     }
     Ok(())

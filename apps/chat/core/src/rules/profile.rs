@@ -53,7 +53,7 @@ pub(super) fn apply(
     }
     profile.shares_reading = change.shares_reading.unwrap_or(profile.shares_reading);
     if shows_more || (profile.shares_reading && !before.shares_reading) {
-        quota::count(context, (QuotaKind::ProfileChanges, &key.0), (1, CHANGES_A_DAY), state)?;
+        quota::count(context, QuotaKind::ProfileChanges, &key.0, 1, CHANGES_A_DAY, state)?;
     }
     store(&before, profile, state)?;
     Ok(ChatAnswer::ProfileSet {})

@@ -18,18 +18,22 @@ const GUARANTEED_DIVISOR: u64 = 256;
 /// Adds `more` to today's usage of a quota, and fails if the total would exceed `most`.
 pub(super) fn count(
     context: &Context,
-    quota: (QuotaKind, &[u8]),
-    (more, most): (u64, u64),
+    what: QuotaKind,
+    owner: &[u8],
+    more: u64,
+    most: u64,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
-    add(context, quota, (more, most), state).map(drop)
+    add(context, what, owner, more, most, state).map(drop)
 }
 
 /// Like [`count`], and returns today's usage.
 fn add(
     context: &Context,
-    (what, owner): (QuotaKind, &[u8]),
-    (more, most): (u64, u64),
+    what: QuotaKind,
+    owner: &[u8],
+    more: u64,
+    most: u64,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<u64> {
     let key = keys::quota(what, owner);
@@ -48,17 +52,18 @@ fn add(
 pub(super) fn count_for_author(
     context: &Context,
     what: QuotaKind,
-    (more, most): (u64, u64),
+    more: u64,
+    most: u64,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
     let owner = state.read().quota_owner(&context.author)?;
-    let used = add(context, (what, &owner), (more, most), state)?;
+    let used = add(context, what, &owner, more, most, state)?;
     // G73: one person can join through a link many times. New rooms already count as text.
     if what != QuotaKind::NewDirects
         && used > most / GUARANTEED_DIVISOR
         && let Some(link) = state.read().link_of(&context.author)?
     {
-        count(context, (what, &[&link.0[..], b"link"].concat()), (more, most * USERS_PER_LINK), state)?;
+        count(context, what, &[&link.0[..], b"link"].concat(), more, most * USERS_PER_LINK, state)?;
     }
     Ok(())
 }
@@ -97,13 +102,13 @@ pub(super) fn count_operation(
 ) -> Outcome<()> {
     let Some(sponsors) = state.read().sponsors(&context.author)? else { return Ok(()) };
     let bytes = size as u64 + OPERATION_OVERHEAD_BYTES;
-    match count_for_author(context, what, (bytes, TEXT_BYTES_A_DAY), state) {
+    match count_for_author(context, what, bytes, TEXT_BYTES_A_DAY, state) {
         // Another guest may have used up the shared quota. Names are free, so the reserve for this
         // case needs a limit too.
         Err(Refusal::QuotaUsedUp) if sponsors.account != context.author => {
-            count(context, (what, &context.author.0), (bytes, TEXT_BYTES_A_DAY / GUARANTEED_DIVISOR), state)?;
+            count(context, what, &context.author.0, bytes, TEXT_BYTES_A_DAY / GUARANTEED_DIVISOR, state)?;
             let reserve = [&sponsors.link.unwrap_or(sponsors.account).0[..], b"reserve"].concat();
-            count(context, (what, &reserve), (bytes, TEXT_BYTES_A_DAY), state)
+            count(context, what, &reserve, bytes, TEXT_BYTES_A_DAY, state)
         }
         outcome => outcome,
     }

@@ -28,7 +28,7 @@ pub(super) fn apply(
     if is_guarded {
         state.save(&keys::may_return(&room.name, &member), &false);
     }
-    room.note(context, member, (Change::Removed, WallTime(0)), state)?;
+    room.note(context, member, Change::Removed, WallTime(0), state)?;
     if rules.has_links() {
         invitations::end_all(context, &room.name, state)?;
     }

@@ -46,7 +46,7 @@ pub(super) fn apply(
             return Err(Refusal::TooMany("people with a role in this room"));
         }
         room.save_staff(state);
-        room.note(context, person, (as_change(role), WallTime(0)), state)?;
+        room.note(context, person, as_change(role), WallTime(0), state)?;
         end_links_of_members(rules, &room, state)?;
     }
     Ok(ChatAnswer::RoleSet { room: room.name, person, role })

@@ -103,13 +103,14 @@ impl LoadedRoom {
         &mut self,
         context: &Context,
         person: PublicKey,
-        (change, until): (Change, WallTime),
+        change: Change,
+        until: WallTime,
         state: &mut Writer<'_, '_>,
     ) -> Outcome<()> {
         let name = state.read().name_of(&person)?;
         let content = Content::Changed { person, name, change, until }.encode();
         let is_departure = Content::departure(&content).is_some();
         let index = self.append(context, Vec::new(), content, state)?;
-        if is_departure { polls::on_departure(context, (&self.name, index), &person, state) } else { Ok(()) }
+        if is_departure { polls::on_departure(context, &self.name, index, &person, state) } else { Ok(()) }
     }
 }

@@ -58,7 +58,7 @@ pub(super) fn apply(context: &Context, offered: &Fields<'_>, state: &mut Writer<
         Some(last) if last.has_changed || last.until() <= context.time => last,
         Some(last) => {
             let owner = [&context.author.0, room.name.as_bytes()].concat();
-            quota::count(context, (QuotaKind::Rotations, &owner), (1, OPTIONAL_ROTATIONS_PER_DAY), state)?;
+            quota::count(context, QuotaKind::Rotations, &owner, 1, OPTIONAL_ROTATIONS_PER_DAY, state)?;
             last
         }
         None => seal(context, &mut room, &next, state)?,
@@ -105,7 +105,8 @@ fn seal(
     for entry in &next.roster.seats {
         sealing::add_roster_entry(
             &room.name,
-            (&entry.person, entry.person != context.author),
+            &entry.person,
+            entry.person != context.author,
             entry.first_key,
             state,
         )?;

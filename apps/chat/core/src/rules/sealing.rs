@@ -208,7 +208,8 @@ fn end_keys(room: &str, head: Head, state: &mut Writer<'_, '_>) -> Outcome<()> {
 /// encrypted rooms. Direct messages that other users start can fill only half of that limit.
 pub(super) fn add_roster_entry(
     room: &str,
-    (person, is_by_another): (&PublicKey, bool),
+    person: &PublicKey,
+    is_by_another: bool,
     first_key: u64,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {

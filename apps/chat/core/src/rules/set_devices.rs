@@ -115,9 +115,9 @@ fn count(
 ) -> Outcome<()> {
     let is_older =
         known.get(signer).is_some_and(|device| device.known.since.0 / DAY_US < context.time.0 / DAY_US);
-    match quota::count(context, (QuotaKind::Lists, &context.author.0), (1, LISTS_A_DAY), state) {
+    match quota::count(context, QuotaKind::Lists, &context.author.0, 1, LISTS_A_DAY, state) {
         Err(Refusal::QuotaUsedUp) if is_older && !injected_bugs::is_on("list-one-more") => {
-            quota::count(context, (QuotaKind::LastList, &signer.0), (1, 1), state)
+            quota::count(context, QuotaKind::LastList, &signer.0, 1, 1, state)
         }
         counted => counted,
     }

@@ -34,12 +34,13 @@ pub(super) fn request(
     context: &Context,
     device: PublicKey,
     typed: &str,
-    (first, last): (u64, u64),
+    first: u64,
+    last: u64,
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let (room, head) = check(context, typed, (first, last), state.read())?;
     let owner = [&device.0, room.as_bytes()].concat();
-    quota::count(context, (QuotaKind::KeyRequests, &owner), (1, REQUESTS_A_DAY), state)?;
+    quota::count(context, QuotaKind::KeyRequests, &owner, 1, REQUESTS_A_DAY, state)?;
     let request = KeyRequest { person: context.author, device, first, last, time_us: context.time.0 };
     state.save(&rows::request(&room, &context.author, &device), &request);
     state.save(&rows::head(&room), &Head { requests: head.requests + 1, ..head });
@@ -51,7 +52,9 @@ pub(super) fn request(
 pub(super) fn share(
     context: &Context,
     typed: &str,
-    (reader, first, last): (PublicKey, u64, u64),
+    reader: PublicKey,
+    first: u64,
+    last: u64,
     sealed: &[u8],
     state: &mut Writer<'_, '_>,
 ) -> Result {
@@ -64,7 +67,7 @@ pub(super) fn share(
         return Err(Refusal::Seal(SealRefusal::NotTheirHistory));
     }
     let bytes = sealed.len().max(1024) as u64;
-    quota::count_for_author(context, QuotaKind::SharedBytes, (bytes, SHARED_BYTES_A_DAY), state)?;
+    quota::count_for_author(context, QuotaKind::SharedBytes, bytes, SHARED_BYTES_A_DAY, state)?;
     state.0.put(&rows::share(&room, &reader, head.shares + 1), sealed);
     state.save(&rows::head(&room), &Head { shares: head.shares + 1, ..head });
     let row = rows::request(&room, &person, &reader);

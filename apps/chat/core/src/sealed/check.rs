@@ -141,7 +141,7 @@ impl KeyHistory {
     /// [`VerificationError`].
     pub fn take(&mut self, rotation: &Rotation, chains: &Chains) -> Result<(), VerificationError> {
         let Rotation { step, person, device, commitment, signature, index, .. } = rotation;
-        let members = self.members.after(step, (&self.room, self.number(), self.id()), chains)?;
+        let members = self.members.after(step, &self.room, self.number(), self.id(), chains)?;
         // The author knows the new key, so they must be on the new roster and not merely on the
         // previous one.
         let entry = members.roster.seat(person);
@@ -200,7 +200,7 @@ impl KeyHistory {
         if next.number != self.number() {
             return Err(VerificationError::Behind(Vec::new()));
         }
-        let members = self.members.after(&next.step, (&self.room, self.number(), self.id()), chains)?;
+        let members = self.members.after(&next.step, &self.room, self.number(), self.id(), chains)?;
         let entries = &members.roster.seats;
         let keys = entries.iter().flat_map(|entry| entry.keys.iter().map(move |key| (entry.person, key)));
         require(keys.clone().count() == next.readers.len(), Lie::Keys)?;

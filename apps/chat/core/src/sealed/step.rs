@@ -171,7 +171,9 @@ impl Members {
     pub(super) fn after(
         &self,
         step: &RosterDiff,
-        (room, number, id): (&str, u64, Digest),
+        room: &str,
+        number: u64,
+        id: Digest,
         chains: &Chains,
     ) -> Result<Self, VerificationError> {
         let lacking = step.lacking(chains);

@@ -47,7 +47,8 @@ impl Records<'_> {
     /// Returns an entry as clients get it. `name_of` looks up its author's name.
     pub(crate) fn entry_view(
         &self,
-        (room, index): (&str, u64),
+        room: &str,
+        index: u64,
         name_of: impl FnOnce(&PublicKey) -> Result<String, Refusal>,
     ) -> Result<EntryView, Refusal> {
         let entry = self.entry(room, index)?;

@@ -88,7 +88,8 @@ fn signed(approvals: &[GivenApproval], statement: Digest) -> Vec<Signed<Approval
 pub(crate) fn apply(
     context: &Context,
     rules: Rules,
-    (version, registration): (u16, Registration),
+    version: u16,
+    registration: Registration,
     approvals: &[GivenApproval],
     state: &mut Writer<'_, '_>,
 ) -> Outcome<ChatAnswer> {

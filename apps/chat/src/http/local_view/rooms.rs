@@ -144,7 +144,7 @@ pub(crate) async fn messages(
     let reader = optional_key(query.reader.as_deref())?;
     let after = query.after.map(|after| u64::try_from(after).unwrap_or(u64::MAX));
     let (messages, next) =
-        crate::http::messages::page(&local_reader, &room, (query.before, after), query.limit, reader).await?;
+        crate::http::messages::page(&local_reader, &room, query.before, after, query.limit, reader).await?;
     let messages = crate::http::messages::with_edits(&local_reader.handle, messages).await?;
     Ok(Json(json!({"messages": messages, "next": next})))
 }

@@ -75,7 +75,8 @@ pub(super) async fn warn_of_removal(context: &CommandContext, room: &str, person
 pub(super) async fn explain_refusal(
     context: &CommandContext,
     room: &str,
-    (person, typed): (PublicKey, &str),
+    person: PublicKey,
+    typed: &str,
     failure: CommandError,
 ) -> CommandError {
     if !failure.has_code("not-allowed") {

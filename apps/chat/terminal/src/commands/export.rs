@@ -86,14 +86,14 @@ impl Export {
                 if let Some(secret) = reader.secret(&room, &stored[at]) {
                     value["secret"] = hex::encode(secret.0).into();
                 }
-                save_attachment(&reader, (&room, &folder), (&message, &entries[at]), &mut value).await?;
+                save_attachment(&reader, &room, &folder, &message, &entries[at], &mut value).await?;
                 let separator = if count == 0 { "" } else { "," };
                 json.append(&format!("{separator}\n{value:#}").replace('\n', "\n    "))?;
                 count += 1;
                 if self.receipts && !entries[at].hidden {
                     if reader.block(stored[at].sequence).is_none() {
                         earlier += 1;
-                    } else if save_receipt((&reader, &source), (&room, &folder), &stored[at], &entries[at])
+                    } else if save_receipt(&reader, &source, &room, &folder, &stored[at], &entries[at])
                         .await?
                     {
                         receipts += 1;
@@ -122,8 +122,10 @@ impl Export {
 /// Saves the message's file, if it has one, and records the file's digest and path in `value`.
 async fn save_attachment(
     reader: &Reader,
-    (room, folder): (&str, &Path),
-    (message, entry): (&DisplayedMessage, &EntryView),
+    room: &str,
+    folder: &Path,
+    message: &DisplayedMessage,
+    entry: &EntryView,
     value: &mut Value,
 ) -> Result<(), CommandError> {
     let Some(file) = &message.file else { return Ok(()) };
@@ -154,8 +156,10 @@ fn note_missing_receipts(count: u64, reason: &str) {
 
 /// Saves the receipt of a stored entry. Returns false if the replicas do not have its block.
 async fn save_receipt(
-    (reader, source): (&Reader, &OldReceipts),
-    (room, folder): (&str, &Path),
+    reader: &Reader,
+    source: &OldReceipts,
+    room: &str,
+    folder: &Path,
     stored: &EntryView,
     decrypted: &EntryView,
 ) -> Result<bool, CommandError> {

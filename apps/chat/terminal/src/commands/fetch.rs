@@ -57,7 +57,7 @@ impl Fetch {
         let path = if path == Path::new("-") { os::STDOUT_PATH.into() } else { path };
         let progress = context.transfer_progress();
         let digest = match claim_stdout(&path) {
-            Some(stdout) => reader.write_file(&room, &entry, (&stdout, &path), progress).await?,
+            Some(stdout) => reader.write_file(&room, &entry, &stdout, &path, progress).await?,
             None => reader.save_file(&room, &entry, &path, progress).await?,
         };
         let shown = path.display();

@@ -103,7 +103,7 @@ impl Remove {
         let text = format!("removed {} from {}", escape_name(&person), escape_name(&room));
         access::warn_of_removal(context, &room, &person).await;
         match context.run_operation(&ChatOperation::Remove { room: room.clone(), member }, text).await {
-            Err(failure) => Err(access::explain_refusal(context, &room, (member, &person), failure).await),
+            Err(failure) => Err(access::explain_refusal(context, &room, member, &person, failure).await),
             output => output,
         }
     }

@@ -96,7 +96,7 @@ impl Role {
         let room = context.resolve_room(&room).await?;
         match context.run_operation(&ChatOperation::SetRole { room: room.clone(), person, role }, text).await
         {
-            Err(failure) => Err(access::explain_refusal(context, &room, (person, &name), failure).await),
+            Err(failure) => Err(access::explain_refusal(context, &room, person, &name, failure).await),
             output => output,
         }
     }
@@ -130,7 +130,7 @@ impl Limit {
         let operation =
             ChatOperation::Restrict { room: room.clone(), person, what: restriction, until: WallTime(until) };
         match context.run_operation(&operation, text).await {
-            Err(failure) => Err(access::explain_refusal(context, &room, (person, &name), failure).await),
+            Err(failure) => Err(access::explain_refusal(context, &room, person, &name, failure).await),
             output => output,
         }
     }

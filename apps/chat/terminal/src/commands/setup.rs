@@ -85,8 +85,13 @@ async fn update_from_link(
     }
     // The folder's own connector stays unused until the new committee and routes are saved.
     let connector = if check_same_chat(&dir, &invitation).is_err() {
-        let links = (&known[..], &hints[..]);
-        GuestRoutes::connector_to_other_cluster(folder.path(), invitation.cluster, links, routes.as_ref())?
+        GuestRoutes::connector_to_other_cluster(
+            folder.path(),
+            invitation.cluster,
+            &known,
+            &hints,
+            routes.as_ref(),
+        )?
     } else if let Some(routes) = &routes {
         routes.connector(folder.path(), invitation.cluster)?
     } else {

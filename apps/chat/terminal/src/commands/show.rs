@@ -80,7 +80,7 @@ impl Show {
             }
         }
         let mut details =
-            format_details(&message, (people, &names), quote_parent(&reader, &room, &message).await);
+            format_details(&message, people, &names, quote_parent(&reader, &room, &message).await);
         details.extend(result.iter().map(|line| format!("\n{line}")));
         details.extend(proof.map(|proof| format!("\n{proof}")));
         let mut value = serde_json::to_value(&message).map_err(CommandError::failed)?;
@@ -144,7 +144,8 @@ async fn quote_parent(reader: &Reader, room: &str, message: &DisplayedMessage) -
 
 fn format_details(
     message: &DisplayedMessage,
-    (mut people, names): (People, &BTreeMap<PublicKey, String>),
+    mut people: People,
+    names: &BTreeMap<PublicKey, String>,
     answered: Option<String>,
 ) -> String {
     names.iter().for_each(|(key, name)| people.note(*key, name));

@@ -139,7 +139,7 @@ impl Import {
         };
         self.room = found.unwrap_or_else(|| composed(&self.room));
         let mut warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
-        let mut planned = self.plan(context, &reader, &keys, (logs, &audience)).await?;
+        let mut planned = self.plan(context, &reader, &keys, logs, &audience).await?;
         warnings.extend(self.doubtful_warning(planned.doubtful));
         let summary = std::mem::take(&mut planned.summary);
         let has_work = planned.plan.messages() > 0;
@@ -277,7 +277,8 @@ impl Import {
         context: &CommandContext,
         reader: &Reader,
         keys: &NickKeys,
-        (logs, audience): (Logs, &Audience),
+        logs: Logs,
+        audience: &Audience,
     ) -> Result<Planned, CommandError> {
         let is_new_room = audience.is_new;
         let is_encrypted = audience.privacy == Privacy::Encrypted;
@@ -294,8 +295,9 @@ impl Import {
         let Found { mut posted, is_private_room, mut deleted, gaps } = if is_new_room {
             Found::default()
         } else {
-            let room = (&*self.room, audience.privacy != Privacy::Public);
-            room::read(reader, room, &keys.used_by_imports(&identities), posters_name).await?
+            let is_private = audience.privacy != Privacy::Public;
+            room::read(reader, &self.room, is_private, &keys.used_by_imports(&identities), posters_name)
+                .await?
         };
         if poster.is_some() {
             deleted.recognised = gaps.fill(&logs.messages, &mut posted);

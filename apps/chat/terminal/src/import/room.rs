@@ -78,7 +78,8 @@ pub(super) fn private_room_error(room: &str) -> CommandError {
 /// until when. `importer` is the user who posts all messages, if the nicks get no keys.
 pub(super) async fn read(
     reader: &Reader,
-    (room, is_private_room): (&str, bool),
+    room: &str,
+    is_private_room: bool,
     imports: &BTreeMap<PublicKey, u64>,
     importer: Option<&str>,
 ) -> Result<Found, CommandError> {

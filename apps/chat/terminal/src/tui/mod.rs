@@ -106,7 +106,7 @@ impl Tui {
             // Drop the note if the queue is full: the screen already has a backlog to display.
             let _ = updates.try_send(Update::note(text));
         })));
-        let ended = event_loop(&mut terminal, &mut state, (&worker, notices), new_events, stop);
+        let ended = event_loop(&mut terminal, &mut state, &worker, notices, new_events, stop);
         let ended = warn_during(&context, context.unless_moved(ended)).await;
         redirect_notes(None);
         drop(marks);
@@ -155,7 +155,8 @@ impl Drop for PasteMarks {
 async fn event_loop(
     terminal: &mut ratatui::DefaultTerminal,
     state: &mut State,
-    (worker, mut notices): (&Worker, Notices),
+    worker: &Worker,
+    mut notices: Notices,
     mut new_events: mpsc::Receiver<Update>,
     mut stop: StopSignal,
 ) -> Result<(), CommandError> {

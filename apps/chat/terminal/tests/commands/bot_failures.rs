@@ -275,7 +275,7 @@ async fn a_file_that_changes_is_not_posted(directory: &Path, chat: &ChatClient) 
     let session = ChatSession::new(home.dir(), Some("dice".into()), Arc::new(Silent));
     let file = ChangingFile(Cursor::new(b"notes".to_vec()));
     let before = texts(chat, "garden").await;
-    let sent = session.send_file("garden", (notes(), file), Arc::new(|_, _| {})).await;
+    let sent = session.send_file("garden", notes(), file, Arc::new(|_, _| {})).await;
     let error = sent.map(|sent| sent.answer).unwrap_err();
     assert!(error.to_string().contains("notes.txt: its content changed"), "{error}");
     assert!(!error.is_retryable());
@@ -285,7 +285,7 @@ async fn a_file_that_changes_is_not_posted(directory: &Path, chat: &ChatClient) 
 async fn a_cancelled_file_is_posted_only_if_it_is_sent_again(directory: &Path, chat: &ChatClient) {
     let home = HomeDir::new(directory);
     let session = ChatSession::new(home.dir(), Some("dice".into()), Arc::new(Silent));
-    let send = || session.send_file("garden", (notes(), Cursor::new(b"notes")), Arc::new(|_, _| {}));
+    let send = || session.send_file("garden", notes(), Cursor::new(b"notes"), Arc::new(|_, _| {}));
     let entries = |path: PathBuf| fs::read_dir(path).into_iter().flatten().map(|entry| entry.unwrap().path());
     let uploads = || entries(directory.join("client/identities")).flat_map(entries);
     // This is polled before each step of the upload, so it ends the upload once the file is saved.

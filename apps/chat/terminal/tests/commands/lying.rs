@@ -69,7 +69,7 @@ impl<'a> LyingReplicas<'a> {
         let start = |(id, listener): (u16, TcpListener)| {
             let _inside = runtime.enter();
             let home = NodeDir::new(demo.stage.path(&format!("demo/replica-{id}")));
-            start_proxy(&file, &addresses, (ReplicaId(id), &home), listener, &shared)
+            start_proxy(&file, &addresses, ReplicaId(id), &home, listener, &shared)
         };
         let links = (0..).zip(listeners).map(start).collect();
         Self { demo, shared, _links: links, _runtime: runtime }
@@ -145,7 +145,8 @@ struct Proxy {
 fn start_proxy(
     file: &CommitteeFile,
     addresses: &[String],
-    (me, home): (ReplicaId, &NodeDir),
+    me: ReplicaId,
+    home: &NodeDir,
     listener: TcpListener,
     shared: &Arc<Mutex<Shared>>,
 ) -> Links {

@@ -18,7 +18,7 @@ pub(super) async fn is_granted(world: &mut World, role: Role, route: &str, room:
     let (method, path) = route.split_once(' ').unwrap();
     match (method, path) {
         (_, "/api/v1/events" | "/api/v1/live") => has_heard(world, role, path, room).await,
-        _ if path.starts_with("/api/v1/blobs/") => transfers_blob(world, role, (method, path), room).await,
+        _ if path.starts_with("/api/v1/blobs/") => transfers_blob(world, role, method, path, room).await,
         ("GET", _) => reads(world, role, path, room).await,
         _ => posts(world, role, path, room).await,
     }
@@ -38,7 +38,7 @@ async fn has_heard(world: &mut World, role: Role, path: &str, room: &str) -> boo
     }
 }
 
-async fn transfers_blob(world: &World, role: Role, (method, path): (&str, &str), room: &str) -> bool {
+async fn transfers_blob(world: &World, role: Role, method: &str, path: &str, room: &str) -> bool {
     let contents = &world.rooms[room];
     let id = if method == "PUT" { contents.reserved } else { contents.blob };
     let path = path.replace("{id}", &id.to_string()).replace("{chunk}", "0");

@@ -324,7 +324,7 @@ impl Bench {
         let committee = files.committee.clone();
         let program = self.program.clone().map_or_else(std::env::current_exe, Ok).map_err(Failure::failed)?;
         if let Some(mib) = self.upload {
-            return super::uploads::measure((&program, files), (mib.into(), self.uplink), output).await;
+            return super::uploads::measure(&program, files, mib.into(), self.uplink, output).await;
         }
         if self.reclaim {
             let report = reclaim::measure(&program, files, options, &note).await.map_err(failure_of)?;
@@ -362,7 +362,7 @@ impl Bench {
             let plan = PagesPlan { pages, rate, warm_up: options.warm_up, measured: options.measured };
             if let Some(pairs) = self.pairs.map(usize::from) {
                 let cost_of = if self.questions { SignedPart::Queries } else { SignedPart::Answers };
-                let pairs = outvote_bench::signing(&mut cluster, (PHRASES, cost_of), plan, pairs, progress);
+                let pairs = outvote_bench::signing(&mut cluster, PHRASES, cost_of, plan, pairs, progress);
                 output.print(&pairs.await.map_err(failure_of)?, |report| report.to_text())?;
             } else {
                 let run = outvote_bench::pages(&mut cluster, PHRASES, plan, progress);

@@ -20,18 +20,20 @@ const BLOBS: BlobOperations = BlobOperations {
 
 /// Starts the replicas, and measures the upload's speed or, with a slow uplink, message latency.
 pub(super) async fn measure(
-    (program, mut files): (&Path, ClusterFiles),
-    (file_mib, uplink_mbit): (usize, Option<u32>),
+    program: &Path,
+    mut files: ClusterFiles,
+    file_mib: usize,
+    uplink_mbit: Option<u32>,
     output: Output,
 ) -> Result<(), Failure> {
     let launches = if uplink_mbit.is_some() { uploads::spread_replicas(&mut files) } else { Ok(Vec::new()) };
     let mut cluster =
         Cluster::start_with(program, "chat", files, launches.map_err(failure_of)?).map_err(failure_of)?;
     if let Some(mbit) = uplink_mbit {
-        let report = uploads::latency(&mut cluster, (PHRASES, BLOBS), (file_mib, mbit), &note).await;
+        let report = uploads::latency(&mut cluster, PHRASES, BLOBS, file_mib, mbit, &note).await;
         output.print(&report.map_err(failure_of)?, LatencyReport::to_text)?;
     } else {
-        let report = uploads::speed(&cluster, (PHRASES, BLOBS), file_mib, &note).await;
+        let report = uploads::speed(&cluster, PHRASES, BLOBS, file_mib, &note).await;
         output.print(&report.map_err(failure_of)?, SpeedReport::to_text)?;
     }
     cluster.stop().await;

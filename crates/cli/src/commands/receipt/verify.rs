@@ -59,7 +59,7 @@ impl Verify {
                 let caveat = former_members_caveat(&known, verdict.ordered);
                 report["caveat"] = caveat.as_str().into();
                 let trust = format!("{trust_assumption}\n{caveat}");
-                let mut text = to_text((&verdict, message), number, &trust, &self.file);
+                let mut text = to_text(&verdict, message, number, &trust, &self.file);
                 if let Some((value, result)) = poll {
                     report["poll"] = value;
                     text.push_str(&result);
@@ -208,7 +208,8 @@ fn text_of(
 /// Formats the result for people. `number` is the block number that all other commands show, which
 /// continues across snapshots.
 fn to_text(
-    (verdict, message): (&ProvenOperation, Option<Value>),
+    verdict: &ProvenOperation,
+    message: Option<Value>,
     number: Sequence,
     trust_assumption: &str,
     file: &Path,

@@ -122,7 +122,8 @@ impl Successor {
     /// cluster claims to continue the one in `dir`, or one of its ancestors. Nothing is saved.
     pub async fn find(
         dir: &ClientDir,
-        (cluster, anchor): (Digest, Option<Anchor>),
+        cluster: Digest,
+        anchor: Option<Anchor>,
         replicas: &[String],
         web_app: Option<&str>,
     ) -> Result<Option<Self>, Error> {

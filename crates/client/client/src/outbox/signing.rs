@@ -50,7 +50,7 @@ impl Outbox {
                 Some(author) => author,
                 None => &**signer,
             };
-            sign_author_salted(author, &domain, (&session, nonce, 0), &operation, &request.id.to_le_bytes())
+            sign_author_salted(author, &domain, &session, nonce, 0, &operation, &request.id.to_le_bytes())
         };
         operation.author = signed.map(Box::new);
         let body = RequestBody { session, nonce, operations: BoundedVec::truncated(vec![operation]) };

@@ -210,7 +210,7 @@ impl Receipt {
         longest: &CommitteeChain,
         verify: &V,
     ) -> Result<ProvenOperation, ReceiptError> {
-        let ordered = self.ordered.check((own, longest), verify)?;
+        let ordered = self.ordered.check(own, longest, verify)?;
         // R5: the operation's Merkle path must lead to the payload root in its block's header.
         if self.payload_root()? != ordered.payload_root {
             return Err(ReceiptError::NotInBlock);
@@ -218,7 +218,7 @@ impl Receipt {
         let executed = match &self.released {
             None => ordered.clone(),
             // R6: a held operation's result is in the block that released it.
-            Some(released) => released.check((own, longest), verify)?,
+            Some(released) => released.check(own, longest, verify)?,
         };
         let is_early = self.released.is_some() && executed.sequence <= ordered.sequence;
         if is_early {
@@ -308,7 +308,8 @@ impl BlockProof {
     /// first header.
     fn check<V: Verify + ?Sized>(
         &self,
-        (own, longest): (&CommitteeChain, &CommitteeChain),
+        own: &CommitteeChain,
+        longest: &CommitteeChain,
         verify: &V,
     ) -> Result<Header, ReceiptError> {
         if self.headers.is_empty() || self.headers.len() > MAX_PROOF_HEADERS {

@@ -17,7 +17,7 @@ fn ten_reads(pool: &mut Pool, ms: u64) -> Vec<QueryId> {
 }
 
 /// The same answer to all of these in the name of `named`, under one signature of `signer`.
-fn say(cluster: &Cluster, (signer, named): (u16, u16), ids: &[QueryId], text: &str) -> ToClient {
+fn say(cluster: &Cluster, signer: u16, named: u16, ids: &[QueryId], text: &str) -> ToClient {
     let ToClient::Answer { outcome, answer, .. } = says(cluster, named, ids[0], 8, text) else { panic!() };
     let each = BoundedVec::new(ids.iter().map(|id| (id.0 | SHARES_SIGNATURE, outcome.body)).collect());
     let body = QueryResponses { each: each.unwrap(), replica: ReplicaId(signer) };
@@ -48,11 +48,11 @@ fn two_replicas_settle_many_reads_and_the_others_are_asked_if_one_lies() {
     let mut pool = connected(&cluster, verify());
     let ids = ten_reads(&mut pool, 0);
     assert_eq!(asked(&pool.drain()), [(1, 10), (2, 10)]);
-    assert_eq!(hear(&mut pool, 1, say(&cluster, (1, 1), &ids, "42")), []);
-    assert_eq!(answered(&hear(&mut pool, 2, say(&cluster, (2, 2), &ids[..4], "42"))).len(), 4);
-    let outputs = hear(&mut pool, 2, say(&cluster, (2, 2), &ids[4..], "a lie"));
+    assert_eq!(hear(&mut pool, 1, say(&cluster, 1, 1, &ids, "42")), []);
+    assert_eq!(answered(&hear(&mut pool, 2, say(&cluster, 2, 2, &ids[..4], "42"))).len(), 4);
+    let outputs = hear(&mut pool, 2, say(&cluster, 2, 2, &ids[4..], "a lie"));
     assert_eq!((asked(&outputs), answered(&outputs)), (vec![(0, 6), (3, 6)], vec![]));
-    let settled = answered(&hear(&mut pool, 3, say(&cluster, (3, 3), &ids[..9], "42")));
+    let settled = answered(&hear(&mut pool, 3, say(&cluster, 3, 3, &ids[..9], "42")));
     assert_eq!(settled.len(), 5);
     for settled in settled.into_iter().map(Option::unwrap) {
         assert_eq!((&settled.answer, settled.sequence, settled.signed()), (&answer("42"), Sequence(8), None));
@@ -74,11 +74,11 @@ fn after_a_late_response_all_replicas_are_asked_for_a_while() {
     let ids = ten_reads(&mut pool, 51);
     assert_eq!(asked(&pool.drain()).len(), 4);
     for from in [0, 1] {
-        pool.on_message(at(151), ReplicaId(from), say(&cluster, (from, from), &ids, "42"));
+        pool.on_message(at(151), ReplicaId(from), say(&cluster, from, from, &ids, "42"));
     }
     // Ends the first ten, which would be repeated.
     for from in [0, 1] {
-        pool.on_message(at(151), ReplicaId(from), say(&cluster, (from, from), &first, "42"));
+        pool.on_message(at(151), ReplicaId(from), say(&cluster, from, from, &first, "42"));
     }
     ten_reads(&mut pool, 1050);
     assert_eq!(asked(&pool.drain()).len(), 2);
@@ -93,15 +93,15 @@ fn a_shared_signature_covers_only_its_signers_own_responses_to_reads() {
     let read = [pool.read(at(0), QUERY.to_vec()).unwrap()];
     let query = pool.query(at(0), QUERY.to_vec(), Sequence(0)).unwrap();
     assert_eq!(asked(&pool.drain()), [0, 1, 2, 3].map(|to| (to, 2)), "few are asked of all");
-    hear(&mut pool, 3, say(&cluster, (3, 3), &[read[0], query], "a lie"));
-    let ToClient::Answers { outcomes: truth, .. } = say(&cluster, (0, 0), &read, "42") else { panic!() };
-    let lie = say(&cluster, (0, 0), &read, "a lie");
+    hear(&mut pool, 3, say(&cluster, 3, 3, &[read[0], query], "a lie"));
+    let ToClient::Answers { outcomes: truth, .. } = say(&cluster, 0, 0, &read, "42") else { panic!() };
+    let lie = say(&cluster, 0, 0, &read, "a lie");
     let ToClient::Answers { outcomes: mut forged, answers } = lie.clone() else { panic!() };
     forged.signature = truth.signature;
     for (from, message) in [
         (0, ToClient::Answers { outcomes: forged, answers: answers.clone() }),
         (0, ToClient::Answers { outcomes: truth, answers }),
-        (1, say(&cluster, (1, 0), &read, "a lie")),
+        (1, say(&cluster, 1, 0, &read, "a lie")),
         (1, lie),
     ] {
         let outputs = hear(&mut pool, from, message);
@@ -151,7 +151,7 @@ fn an_unsolicited_statement_is_ignored() {
     }
     assert_eq!(asked(&hear(&mut pool, 3, stated(&cluster, id, far))).len(), 4);
     for from in [0, 1] {
-        assert_eq!(hear(&mut pool, from, say(&cluster, (from, from), &[id], "42")), []);
+        assert_eq!(hear(&mut pool, from, say(&cluster, from, from, &[id], "42")), []);
     }
     assert_eq!(hear(&mut pool, 3, stated(&cluster, id, lock(3, 8))), [], "it was asked once");
     assert_eq!(answered(&hear(&mut pool, 2, stated(&cluster, id, lock(2, 8)))).len(), 1);

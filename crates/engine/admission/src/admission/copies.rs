@@ -36,7 +36,7 @@ impl Admission {
         let has_backlog = self.queue.regulars() + self.queue.low_priority() >= BACKLOG_FROM;
         let mut count = 0;
         for (session, nonce, signature) in requests {
-            self.drop_copies(now, (session, nonce, &signature), false);
+            self.drop_copies(now, session, nonce, &signature, false);
             count += 1;
         }
         let each_us = self.window.load.relay_after_us;
@@ -51,7 +51,9 @@ impl Admission {
     pub(super) fn drop_copies(
         &mut self,
         now: Instant,
-        (key, nonce, signature): (PublicKey, Nonce, &Signature),
+        key: PublicKey,
+        nonce: Nonce,
+        signature: &Signature,
         is_executed: bool,
     ) {
         // A request with the same signature is either that request or a forgery.

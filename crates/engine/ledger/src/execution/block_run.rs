@@ -203,7 +203,7 @@ impl BlockRun<'_> {
                 Answer::Refused { .. } => ResultKind::Refused,
             };
             let make = || ResultLeaf { request, index, kind, answer: self.digest(&answer) };
-            let leaf = self.store.memo().leaf((request, index, kind), &answer, make);
+            let leaf = self.store.memo().leaf(request, index, kind, &answer, make);
             self.note(body, operation, leaf, answer, ordered_at);
             let is_concealed = is_concealed || (operation.query && self.is_concealed(operation));
             self.conceal_last(is_concealed);

@@ -68,7 +68,8 @@ impl History {
         &mut self,
         application: &dyn Application,
         store: &mut Store,
-        (Call { context, operation, authorship }, answer): (Call<'_>, &Answer),
+        Call { context, operation, authorship }: Call<'_>,
+        answer: &Answer,
     ) -> Result<Option<String>, BackendError> {
         if self.steps.len() >= STEPS_MAX || self.bytes >= BYTES_MAX {
             return Ok(None);

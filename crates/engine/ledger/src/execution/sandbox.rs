@@ -195,7 +195,7 @@ impl<A: Application> Sandbox<A> {
     fn call(&mut self, call: Call<'_>) -> Answer {
         match attempt_twice(&self.application, &mut self.store, call, AnswerBudget::of_block(1)) {
             Ok(done) => {
-                let repeated = self.history.record(&self.application, &mut self.store, (call, &done.answer));
+                let repeated = self.history.record(&self.application, &mut self.store, call, &done.answer);
                 self.store.end_operation();
                 if let Some(message) = done.panic {
                     panic!("the application panicked: {message}");

@@ -159,7 +159,9 @@ impl HashMemo {
     /// build the leaf on a cache miss.
     pub(crate) fn leaf(
         &self,
-        (request, index, kind): (Digest, u32, ResultKind),
+        request: Digest,
+        index: u32,
+        kind: ResultKind,
         answer: &Answer,
         make: impl FnOnce() -> ResultLeaf,
     ) -> (ResultLeaf, Digest) {

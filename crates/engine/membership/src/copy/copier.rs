@@ -35,8 +35,6 @@ const RESPONSE_TIMEOUT_US: u64 = 60_000_000;
 /// After this many fetched states, the copy is reported as too slow.
 const STATES_EXPECTED_MAX: usize = 3;
 
-type Context<'a> = (&'a mut MembershipState, &'a mut Outbox);
-
 enum Step {
     Execute(OrderedBlock),
     CompareDigests,
@@ -125,19 +123,19 @@ impl Copier {
     }
 
     /// Takes steps until the copier has to wait.
-    pub(crate) fn poll(&mut self, (state, outbox): Context<'_>) {
+    pub(crate) fn poll(&mut self, state: &mut MembershipState, outbox: &mut Outbox) {
         loop {
             match self.wait {
-                Wait::Nothing => self.take_step((state, outbox)),
+                Wait::Nothing => self.take_step(state, outbox),
                 Wait::Visit(_) if !self.finished.is_empty() || self.visits.is_empty() => self.take_visit(),
                 Wait::Visit(at) | Wait::Until(at) if at <= state.now => self.wait = Wait::Nothing,
-                Wait::Transfer if !self.from_ledger.is_empty() => self.relay_transfer((state, outbox)),
+                Wait::Transfer if !self.from_ledger.is_empty() => self.relay_transfer(state, outbox),
                 _ => return,
             }
         }
     }
 
-    fn take_step(&mut self, (state, outbox): Context<'_>) {
+    fn take_step(&mut self, state: &mut MembershipState, outbox: &mut Outbox) {
         match self.steps.pop_front() {
             None => {
                 let goal = self.goal.clone();
@@ -155,7 +153,7 @@ impl Copier {
                     self.query(outbox, query);
                 }
             }
-            Some(Step::Consent) => self.try_consent((state, outbox)),
+            Some(Step::Consent) => self.try_consent(state, outbox),
             // A state transfer leaves a gap in the archive, so first ask every member for blocks.
             Some(Step::EndRound) if self.misses < self.sources => {}
             Some(Step::EndRound) => {
@@ -184,18 +182,24 @@ impl Copier {
         is_awaited
     }
 
-    pub(crate) fn on_ledger_answer(&mut self, (state, outbox): Context<'_>, id: u64, answer: LedgerAnswer) {
+    pub(crate) fn on_ledger_answer(
+        &mut self,
+        state: &mut MembershipState,
+        outbox: &mut Outbox,
+        id: u64,
+        answer: LedgerAnswer,
+    ) {
         if !self.end_query(id) {
             return;
         }
         match answer {
             LedgerAnswer::AtGoal => self.wait = Wait::Forever,
-            LedgerAnswer::Transferring(checkpoint) => self.begin_transfer((state, outbox), checkpoint),
+            LedgerAnswer::Transferring(checkpoint) => self.begin_transfer(state, outbox, checkpoint),
             LedgerAnswer::AtEpochEnd => self.wait = Wait::Until(state.now.plus(PAUSE_LONG_US)),
             LedgerAnswer::At(at) => {
                 self.at = at;
                 self.wait = Wait::Visit(state.now.plus(ASK_NEXT_AFTER_US));
-                self.visit_next((state, outbox));
+                self.visit_next(state, outbox);
             }
             LedgerAnswer::Digest { executed, own } => {
                 let was_different = self.digests.is_different();
@@ -226,7 +230,7 @@ impl Copier {
         state.peers().into_values().filter(is_source).collect()
     }
 
-    fn visit_next(&mut self, (state, outbox): Context<'_>) {
+    fn visit_next(&mut self, state: &mut MembershipState, outbox: &mut Outbox) {
         let members = self.members(state);
         self.turn = self.turn.wrapping_add(1);
         self.sources = members.len().max(1);
@@ -256,14 +260,20 @@ impl Copier {
         let last = self.goal.as_ref().map_or(Sequence(u64::MAX), |base| base.sequence);
         let mut visit = Visit::new(member, self.at, last, (repair || is_far).then_some(repair));
         let step = visit.begin(wants_digest);
-        self.continue_visit((state, outbox), visit, step);
+        self.continue_visit(state, outbox, visit, step);
     }
 
-    fn continue_visit(&mut self, (state, outbox): Context<'_>, visit: Visit, step: VisitStep) {
+    fn continue_visit(
+        &mut self,
+        state: &mut MembershipState,
+        outbox: &mut Outbox,
+        visit: Visit,
+        step: VisitStep,
+    ) {
         match step {
             VisitStep::Done(fetched) => self.finished.push_back((visit, fetched)),
             VisitStep::Ask(fetch) => {
-                if self.ask((state, outbox), &visit.member, fetch) {
+                if self.ask(state, outbox, &visit.member, fetch) {
                     self.visits.insert(visit.member.consensus_key, visit);
                 } else {
                     self.finished.push_back((visit, None));
@@ -274,19 +284,39 @@ impl Copier {
 
     /// H18: sends a request whose signature is valid only for this member. Returns false if the
     /// member's address is unknown.
-    fn ask(&self, (state, outbox): Context<'_>, member: &Member, fetch: Option<Fetch>) -> bool {
+    fn ask(
+        &self,
+        state: &mut MembershipState,
+        outbox: &mut Outbox,
+        member: &Member,
+        fetch: Option<Fetch>,
+    ) -> bool {
         let Some(place) = state.addresses.place(&member.consensus_key) else { return false };
         let statement = MembershipStatement::Query { to: member.link_key, fetch: fetch.clone() };
         let signature =
             self.node.key.sign(&statement.signing_bytes(&Domain::clients(&self.committee.cluster_id())));
         let request = CopyRequest { requester: self.node.member.consensus_key, fetch, signature };
-        let to = (Channel::Copy(member.consensus_key), &*place.address, Some(member.link_key));
+        let channel = Channel::Copy(member.consensus_key);
+        let messages = vec![ToReplica::Copy(Box::new(request))];
         let verifier = Some(Arc::clone(&self.verifier));
-        outbox.request(to, vec![ToReplica::Copy(Box::new(request))], RESPONSE_TIMEOUT_US, verifier);
+        outbox.request(
+            channel,
+            &place.address,
+            Some(member.link_key),
+            messages,
+            RESPONSE_TIMEOUT_US,
+            verifier,
+        );
         true
     }
 
-    pub(crate) fn on_answer(&mut self, (state, outbox): Context<'_>, member: PublicKey, answer: Answer) {
+    pub(crate) fn on_answer(
+        &mut self,
+        state: &mut MembershipState,
+        outbox: &mut Outbox,
+        member: PublicKey,
+        answer: Answer,
+    ) {
         let answer = match answer {
             Answer::Copy(CopyAnswer::Other(Data::Manifest(manifest)))
                 if !self.verifier.is_manifest(&manifest, state.has_taken_over()) =>
@@ -299,7 +329,7 @@ impl Copier {
         };
         if let Some(mut visit) = self.visits.remove(&member) {
             let step = visit.on_answer(&self.verifier, answer);
-            self.continue_visit((state, outbox), visit, step);
+            self.continue_visit(state, outbox, visit, step);
         } else if let (Wait::Transfer, Some(from)) = (&self.wait, id_in(&self.committee, &member)) {
             outbox.outputs.push(state_data(from, answer));
         }
@@ -341,7 +371,7 @@ impl Copier {
         }
     }
 
-    fn begin_transfer(&mut self, (state, outbox): Context<'_>, checkpoint: Sequence) {
+    fn begin_transfer(&mut self, state: &mut MembershipState, outbox: &mut Outbox, checkpoint: Sequence) {
         // A transfer of checkpoint 0 stands for the snapshot that the cluster began from.
         state.copy = if checkpoint == Sequence(0) { CopyProgress::LacksFirstState } else { self.progress() };
         if self.digests.is_different() {
@@ -355,12 +385,12 @@ impl Copier {
     }
 
     /// C6: relays one of the ledger's state transfer requests to a member, or ends the transfer.
-    fn relay_transfer(&mut self, (state, outbox): Context<'_>) {
+    fn relay_transfer(&mut self, state: &mut MembershipState, outbox: &mut Outbox) {
         let Some(FromLedger::FetchState { to, fetch }) = self.from_ledger.pop_front() else {
             self.wait = Wait::Nothing;
             return;
         };
-        if self.committee.member(to).is_some_and(|member| !self.ask((state, outbox), member, Some(fetch))) {
+        if self.committee.member(to).is_some_and(|member| !self.ask(state, outbox, member, Some(fetch))) {
             outbox.outputs.push(state_data(to, CopyAnswer::None));
         }
     }
@@ -379,7 +409,7 @@ impl Copier {
 
     /// H3: a new machine consents once `f + 1` members have shown the same state digest, a quorum
     /// has reached it at its address, and its state is durable. This checks the first condition.
-    fn try_consent(&mut self, (state, outbox): Context<'_>) {
+    fn try_consent(&mut self, state: &mut MembershipState, outbox: &mut Outbox) {
         let is_verified = self.digests.is_equal();
         if is_verified {
             self.states_fetched = 0;
@@ -396,7 +426,12 @@ impl Copier {
         outbox.outputs.push(Output::QueryConfirmation(ConfirmationQuery { id, committee, changes }));
     }
 
-    pub(crate) fn on_confirmed(&mut self, (state, outbox): Context<'_>, confirmed: ConfirmationQuery) {
+    pub(crate) fn on_confirmed(
+        &mut self,
+        state: &mut MembershipState,
+        outbox: &mut Outbox,
+        confirmed: ConfirmationQuery,
+    ) {
         if !self.end_query(confirmed.id) {
             return;
         }

@@ -119,7 +119,8 @@ impl Gather {
     pub(in crate::commands) fn of_restore(
         home: PathBuf,
         address: Option<PublicAddress>,
-        (relays, https): (RelayOptions, HttpsOptions),
+        relays: RelayOptions,
+        https: HttpsOptions,
         SuccessorOptions { expect, mode }: SuccessorOptions,
     ) -> Self {
         Self { home, address, relays, https, expect, mode, timeout: TIMEOUT_SECONDS, ..Self::default() }

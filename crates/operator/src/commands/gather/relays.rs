@@ -104,8 +104,7 @@ pub(super) fn adopt(
     };
     let mut first_contact = config.clone();
     first_contact.relays.extend(for_first_contact);
-    let connector =
-        overlay::connector_to(&first_contact, token.cluster, (token.inviter, &addresses[..]), "")?;
+    let connector = overlay::connector_to(&first_contact, token.cluster, token.inviter, &addresses[..], "")?;
     Ok((config, connector))
 }
 

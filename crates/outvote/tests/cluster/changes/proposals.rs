@@ -48,7 +48,8 @@ async fn send_gossip(fleet: &Fleet, place: u16, gossip: MembershipGossip) -> boo
 /// for another.
 fn approved(
     change: &Change,
-    (key, place): (&KeyPair, u16),
+    key: &KeyPair,
+    place: u16,
     given: &Committee,
     brought: &Committee,
 ) -> MembershipGossip {
@@ -242,8 +243,8 @@ async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history(
         .draft(MembershipChangeRequest { mode: Some(Mode::Federated), ..MembershipChangeRequest::default() })
         .unwrap()
         .change;
-    let by_thief = approved(&change, (stolen, 3), &present, &present);
-    let of_before = approved(&change, (&keys[0].0, 0), &first, &present);
+    let by_thief = approved(&change, stolen, 3, &present, &present);
+    let of_before = approved(&change, &keys[0].0, 0, &first, &present);
     let short = gossip_with(&[&forged(&real, &first, &keys[..2])]);
     let heard = tokio::join!(
         send_gossip(&fleet, 0, by_thief),
@@ -254,7 +255,7 @@ async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history(
         (heard, fleet.handle(0).changes(), fleet.report(0).forks),
         ((false, false, false), Vec::new(), Vec::new())
     );
-    assert!(send_gossip(&fleet, 0, approved(&change, (&keys[0].0, 0), &present, &present)).await);
+    assert!(send_gossip(&fleet, 0, approved(&change, &keys[0].0, 0, &present, &present)).await);
     assert_eq!(fleet.handle(0).changes().len(), 1, "the same from a member");
 
     // A replica that has followed the real proof reports both, and continues.

@@ -21,7 +21,8 @@ fn lies_told(cluster: &Cluster, lie: &str) -> u64 {
 async fn post_despite(
     lie: &str,
     first: u16,
-    (cluster, client): (&Cluster, &TypedClient<Files>),
+    cluster: &Cluster,
+    client: &TypedClient<Files>,
     bytes: &[u8],
 ) -> (BlobId, BlobCertificate) {
     cluster.behave(ReplicaId(LIAR), lie).unwrap();
@@ -61,7 +62,7 @@ async fn a_posted_blob_survives_a_false_approval_and_a_lost_disk() {
     let bytes = content(SIZE, 1);
     // While replica 3 is offline, the certificate needs the liar, and only two copies exist.
     cluster.stop_replica(ReplicaId(3)).await.unwrap();
-    let (id, certificate) = post_despite("blob-approve-unstored", 0, (&cluster, &client), &bytes).await;
+    let (id, certificate) = post_despite("blob-approve-unstored", 0, &cluster, &client, &bytes).await;
     assert_eq!(signers(&certificate), [0, LIAR, 2]);
     assert_eq!(
         [0, LIAR, 2, 3].map(|replica| has_copy(&cluster, replica, id, &bytes)),
@@ -82,7 +83,7 @@ async fn a_posted_blob_survives_a_false_approval_and_a_lost_disk() {
 async fn a_posted_blob_survives_a_withheld_approval_and_a_lost_disk() {
     let (mut cluster, client) = start().await;
     let bytes = content(SIZE, 2);
-    let (id, certificate) = post_despite("blob-never-approve", LIAR, (&cluster, &client), &bytes).await;
+    let (id, certificate) = post_despite("blob-never-approve", LIAR, &cluster, &client, &bytes).await;
     assert_eq!(signers(&certificate), HONEST);
     cluster.stop_replica(ReplicaId(LIAR)).await.unwrap();
     lose_disk(&mut cluster, 2).await;
@@ -96,7 +97,7 @@ async fn an_upload_finishes_elsewhere_if_a_replica_discards_it_or_fakes_progress
     let (cluster, client) = start().await;
     for (lie, seed) in [("blob-discard", 3), ("blob-fake-progress", 4)] {
         let bytes = content(SIZE, seed);
-        let (id, _) = post_despite(lie, LIAR, (&cluster, &client), &bytes).await;
+        let (id, _) = post_despite(lie, LIAR, &cluster, &client, &bytes).await;
         let copies = HONEST.iter().filter(|replica| has_copy(&cluster, **replica, id, &bytes)).count();
         assert!(copies >= 2, "{lie}: {copies} copies");
     }
@@ -110,7 +111,7 @@ async fn clients_and_peers_leave_a_replica_that_serves_wrong_or_slow_chunks() {
     for (lie, seed) in [("blob-wrong-chunks", 5), ("blob-slow-chunks", 6)] {
         let bytes = content(SIZE, seed);
         // At first only the liar has the blob, so the peers have to ask it.
-        let (id, _) = post_despite(lie, LIAR, (&cluster, &client), &bytes).await;
+        let (id, _) = post_despite(lie, LIAR, &cluster, &client, &bytes).await;
         until(lie, || HONEST.iter().all(|replica| has_copy(&cluster, *replica, id, &bytes))).await;
         let told_to_peers = lies_told(&cluster, lie);
         assert!(download_asking_liar_first(&client, id).await == bytes, "{lie}");
@@ -123,7 +124,7 @@ async fn clients_and_peers_leave_a_replica_that_serves_wrong_or_slow_chunks() {
 async fn the_client_discards_duplicate_foreign_and_forged_approvals() {
     let (cluster, client) = start().await;
     for lie in ["blob-duplicate-approvals", "blob-foreign-approvals", "blob-forged-approvals"] {
-        let (id, certificate) = post_despite(lie, LIAR, (&cluster, &client), &content(100, 7)).await;
+        let (id, certificate) = post_despite(lie, LIAR, &cluster, &client, &content(100, 7)).await;
         assert!(certificate.verify(id, &cluster.committee().committee), "{lie}");
     }
     cluster.stop().await;
@@ -136,7 +137,7 @@ async fn honest_replicas_store_nothing_of_an_unreserved_blob() {
     // The second upload gives the peers time to act on the announcement that came with the first.
     for seed in [8, 9] {
         let (id, _) =
-            post_despite("blob-announce-unreserved", LIAR, (&cluster, &client), &content(100, seed)).await;
+            post_despite("blob-announce-unreserved", LIAR, &cluster, &client, &content(100, seed)).await;
         reserved.push(id.to_string());
     }
     for entry in

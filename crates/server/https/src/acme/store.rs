@@ -50,7 +50,7 @@ impl Store {
     }
 
     pub(super) fn parse_certificate(&self, pem: &[u8]) -> Result<Certificate, Error> {
-        Certificate::parse((&self.certificate, pem), (&self.certificate, pem), &self.host)
+        Certificate::parse(&self.certificate, pem, &self.certificate, pem, &self.host)
     }
 
     pub(super) fn save_certificate(&self, pem: &str) -> Result<(), Error> {

@@ -56,7 +56,8 @@ impl Logs {
     pub(crate) fn enter(
         &self,
         old: OpenLog,
-        (epoch, promise): (Epoch, Option<VotingState>),
+        epoch: Epoch,
+        promise: Option<VotingState>,
         executed: Executed,
     ) -> Result<OpenLog, NodeError> {
         // Raise the data format version here too, because the proofs may have come from an

@@ -187,7 +187,7 @@ impl NodeDir {
         http: SocketAddr,
         more: impl FnOnce(&Self, &NodeKeys) -> Result<(), E>,
     ) -> Result<(Self, NodeKeys, NewDirectory), E> {
-        Self::make_with_link_key(root, (listen, http), generate()?, more)
+        Self::make_with_link_key(root, listen, http, generate()?, more)
     }
 
     /// Like `make_with`, but only the consensus key is generated.
@@ -197,7 +197,8 @@ impl NodeDir {
     #[doc(hidden)]
     pub fn make_with_link_key<E: From<NodeError>>(
         root: impl Into<PathBuf>,
-        (listen, http): (SocketAddr, SocketAddr),
+        listen: SocketAddr,
+        http: SocketAddr,
         link: KeyPair,
         more: impl FnOnce(&Self, &NodeKeys) -> Result<(), E>,
     ) -> Result<(Self, NodeKeys, NewDirectory), E> {

@@ -201,7 +201,7 @@ impl NodeResources {
             on_result: Box::new(move |message| send_to_core(&core, message)),
         };
         let (dispatcher_task, lookup_thread) =
-            answerers(state, scheme, self.archive.clone(), (dispatcher, lookups));
+            answerers(state, scheme, self.archive.clone(), dispatcher, lookups);
         let Receivers { core: inbox, log: log_jobs, dispatcher, lookups } = receivers;
         let supervisor = shutdown.supervisor();
         let directory = Arc::clone(&self.logs.data_dir);

@@ -236,7 +236,7 @@ impl Epochs {
                 StartupStep::Enter { promise, .. } => {
                     let executed = executed.clone();
                     log = blocking(&resources, move |resources| {
-                        resources.logs.enter(log, (epoch, promise), executed)
+                        resources.logs.enter(log, epoch, promise, executed)
                     })
                     .await?;
                 }

@@ -234,7 +234,7 @@ impl Node {
         let handle = NodeHandle::new(Arc::clone(&state), execution.clone(), &executed).signing_with(&scheme);
         let workers = BlobWorkers::new(&settings.blobs, shutdown.supervisor(), Arc::clone(&logs.data_dir));
         let blob_config = settings.blobs.sweeping_within(age);
-        let blobs = BlobService::new(blob_config, &state, (&scheme, link_key), &execution, workers);
+        let blobs = BlobService::new(blob_config, &state, &scheme, link_key, &execution, workers);
         shutdown.add_task(state.status.space.monitor(logs.data_dir.path().into(), settings.disk.min_free));
         shutdown.add_task(connector.accept_streams());
         shutdown.add_task(blobs.run());
@@ -272,7 +272,7 @@ impl Node {
         }
         shutdown.add_task(membership);
         shutdown.add_task(rules.run(handle.clone()));
-        let node = RunningNode::new(handle.with_blobs(&blobs), guard, (failures, released));
+        let node = RunningNode::new(handle.with_blobs(&blobs), guard, failures, released);
         web.serve(node.handle(), &hosts, &shutdown);
         Ok(node)
     }

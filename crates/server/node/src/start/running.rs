@@ -227,7 +227,8 @@ impl RunningNode {
     pub(super) fn new(
         handle: NodeHandle,
         shutdown: ShutdownOnDrop,
-        (failures, released): (mpsc::UnboundedReceiver<NodeError>, Released),
+        failures: mpsc::UnboundedReceiver<NodeError>,
+        released: Released,
     ) -> Self {
         Self { handle, shutdown, failures, released }
     }

@@ -34,7 +34,7 @@ impl Snapshot {
         from: Bound<&[u8]>,
         to: Bound<&[u8]>,
     ) -> Result<Page, StorageError> {
-        self.page(entries, table, (from, to), false)
+        self.page(entries, table, from, to, false)
     }
 
     /// Like `first`, but starts at the end of the range and returns entries in descending order.
@@ -45,14 +45,15 @@ impl Snapshot {
         from: Bound<&[u8]>,
         to: Bound<&[u8]>,
     ) -> Result<Page, StorageError> {
-        self.page(entries, table, (from, to), true)
+        self.page(entries, table, from, to, true)
     }
 
     fn page(
         &self,
         entries: usize,
         table: &str,
-        (from, to): (Bound<&[u8]>, Bound<&[u8]>),
+        from: Bound<&[u8]>,
+        to: Bound<&[u8]>,
         is_descending: bool,
     ) -> Result<Page, StorageError> {
         let entries_max = entries.clamp(1, PAGE_MAX_ENTRIES);

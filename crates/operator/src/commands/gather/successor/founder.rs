@@ -127,8 +127,11 @@ impl Founder<'_> {
         let cluster = succession::found(
             &home,
             &mut self.history.replica,
-            (founder, http, name),
-            (random_bytes()?, machines),
+            founder,
+            http,
+            name,
+            random_bytes()?,
+            machines,
         )
         .map_err(seed_failure)?;
         // The same secret now admits the machines to the successor's waiting list.

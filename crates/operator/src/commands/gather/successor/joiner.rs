@@ -64,7 +64,7 @@ pub(in super::super) fn join(
     }
     let mut joiner = Joiner { options, terminal, connector, dir, history, deadline: Some(deadline(options)) };
     let (token, committee) = runtime()?.block_on(joiner.find_successor(token))?;
-    let found = joiner.inspect_successor(&token, &committee, (&clusters, is_second_attempt), hooks)?;
+    let found = joiner.inspect_successor(&token, &committee, &clusters, is_second_attempt, hooks)?;
     let steps = successor::accept(source, found.fit).map_err(|_| found.failure())?;
     note(&found.description);
     for step in steps {
@@ -219,7 +219,8 @@ impl Joiner<'_> {
         self,
         token: &JoinToken,
         committee: &str,
-        (clusters, is_warned): (&[Digest], bool),
+        clusters: &[Digest],
+        is_warned: bool,
         hooks: &dyn Hooks,
     ) -> Result<Found, Failure> {
         check_committee(token, committee, None)?;

@@ -134,7 +134,7 @@ impl ConnectionHandler {
                 continue;
             }
             let (offer, page): (Offer, Page) = decode(&frame).ok()?;
-            let reply = if offer.is_valid((&self.old, self.secret)) {
+            let reply = if offer.is_valid(&self.old, self.secret) {
                 bytes += if page.blocks.is_empty() { 0 } else { frame.len() };
                 if bytes <= UNCERTIFIED_BYTES_MAX {
                     waiting.extend(page.blocks.into_inner());

@@ -34,7 +34,7 @@ pub(super) fn copy(
     needed.extend(others.into_iter().filter(|file| file != identities));
     files::create_dir(&to.join(ReplicaFile::ClientFolder))?;
     files::create_dir(&to.join(identities))?;
-    needed.iter().try_for_each(|name| files::copy((from, to), name, pace, copied))
+    needed.iter().try_for_each(|name| files::copy(from, to, name, pace, copied))
 }
 
 /// Lists a folder of a replica directory, by paths that are relative to that directory.

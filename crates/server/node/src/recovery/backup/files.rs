@@ -71,7 +71,8 @@ pub(super) fn create_dir(path: &Path) -> Result<(), BackupError> {
 /// files to `copied`. A file that does not exist is skipped, because a client may just have
 /// deleted it.
 pub(super) fn copy(
-    (from, to): (&Path, &Path),
+    from: &Path,
+    to: &Path,
     name: &Path,
     pace: Pace<'_>,
     copied: &mut Vec<PathBuf>,
@@ -88,7 +89,7 @@ pub(super) fn copy(
         }
         create_dir(&target)?;
         for entry in fs::read_dir(&source).map_err(unreadable)? {
-            copy((from, to), &name.join(entry.map_err(unreadable)?.file_name()), pace, copied)?;
+            copy(from, to, &name.join(entry.map_err(unreadable)?.file_name()), pace, copied)?;
         }
         return Ok(());
     }

@@ -15,7 +15,7 @@ pub(super) fn unpack(generation: &Path, scratch: &Path) -> Result<(), BackupErro
     if generation.join(ACCEPT_CHANGES).exists() {
         return Ok(());
     }
-    files::copy((generation, scratch), ReplicaFile::Outcomes.as_ref(), UNPACED, &mut Vec::new())
+    files::copy(generation, scratch, ReplicaFile::Outcomes.as_ref(), UNPACED, &mut Vec::new())
 }
 
 /// Explains why `replica` has failed to execute one of the backup's blocks.

@@ -77,5 +77,5 @@ pub fn copy_entry(from: &Path, to: &Path, name: &Path) -> Result<(), BackupError
         parent.push(part);
         files::create_dir(&parent)?;
     }
-    files::copy((from, to), name, UNPACED, &mut Vec::new())
+    files::copy(from, to, name, UNPACED, &mut Vec::new())
 }

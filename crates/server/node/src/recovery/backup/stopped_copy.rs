@@ -14,7 +14,7 @@ pub(crate) fn copy_stopped(home: &Path, scratch: &Path) -> Result<(), BackupErro
     files::create_dir(scratch)?;
     copy_settings(home, scratch, UNPACED)?;
     let directory = DataDir::open(scratch).map_err(NodeError::from)?;
-    files::copy((home, scratch), ReplicaFile::State.as_ref(), UNPACED, &mut Vec::new())?;
+    files::copy(home, scratch, ReplicaFile::State.as_ref(), UNPACED, &mut Vec::new())?;
     // Opening would return to the savepoint, but the copy has no log to replay from there.
     let store = StateStore::open(directory.state_path(), StateOptions::default());
     store.and_then(|mut store| store.delete_savepoint()).map_err(NodeError::from)?;

@@ -65,7 +65,7 @@ pub(super) fn copy_settings(from: &Path, to: &Path, pace: Pace<'_>) -> Result<Ve
     files::create_dir(&to.join(ReplicaFile::DataFolder))?;
     ReplicaFile::backed_up()
         .filter(|name| *name != ReplicaFile::ClientFolder)
-        .try_for_each(|name| files::copy((from, to), name.as_ref(), pace, &mut copied))?;
+        .try_for_each(|name| files::copy(from, to, name.as_ref(), pace, &mut copied))?;
     Ok(copied)
 }
 

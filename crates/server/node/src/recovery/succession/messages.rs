@@ -64,7 +64,7 @@ impl Offer {
 
     /// Returns true if the member has signed this offer for this meeting.
     #[must_use]
-    pub fn is_valid(&self, (old, secret): (&Digest, JoinSecret)) -> bool {
+    pub fn is_valid(&self, old: &Digest, secret: JoinSecret) -> bool {
         let body = statement(&(secret, self.member, &self.name, self.last));
         let bytes = Domain::clients(old).signing_bytes(body.kind(), &body.digest());
         let check = Check { key: self.member.consensus_key, bytes, signature: self.signature };

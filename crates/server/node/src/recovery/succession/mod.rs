@@ -72,8 +72,11 @@ pub fn clean_up(home: &NodeDir) {
 pub fn found(
     home: &NodeDir,
     history: &mut StoppedReplica,
-    (founder, http, name): (MemberEntry, String, String),
-    (salt, machines): ([u8; 32], usize),
+    founder: MemberEntry,
+    http: String,
+    name: String,
+    salt: [u8; 32],
+    machines: usize,
 ) -> Result<Digest, SeedError> {
     let work = work_directory(home);
     let earlier = history.handovers_to_pass_on();

@@ -73,7 +73,8 @@ impl BlobService {
     pub(crate) fn new(
         config: BlobConfig,
         state: &Arc<ServingState>,
-        (scheme, link_key): (&Arc<dyn Scheme>, PublicKey),
+        scheme: &Arc<dyn Scheme>,
+        link_key: PublicKey,
         execution: &Sender<ExecutionJob>,
         workers: BlobWorkers,
     ) -> Arc<Self> {

@@ -112,7 +112,8 @@ pub(crate) fn answerers(
     state: &Arc<ServingState>,
     scheme: &Arc<dyn Scheme>,
     archive: Archive,
-    (dispatcher, lookups): (DispatcherSender, LookupSender),
+    dispatcher: DispatcherSender,
+    lookups: LookupSender,
 ) -> (Dispatcher, Lookups) {
     let common = Common::default();
     let task = Dispatcher::new(Arc::clone(state), scheme, common.clone(), lookups);

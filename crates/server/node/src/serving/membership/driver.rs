@@ -73,8 +73,10 @@ impl Driver<'_> {
             Output::Request(request) => {
                 let channel = request.channel;
                 let connection = self.cancel(channel).unwrap_or_default();
-                let route = (self.state.connector.clone(), listed_link_key(known, channel));
-                let task = self.tasks.spawn(send(route, request, Arc::clone(&connection), results));
+                let connector = self.state.connector.clone();
+                let listed = listed_link_key(known, channel);
+                let task =
+                    self.tasks.spawn(send(connector, listed, request, Arc::clone(&connection), results));
                 self.channels.insert(channel, (connection, task));
             }
             Output::Close(channel) => drop(self.cancel(channel)),
@@ -112,7 +114,8 @@ fn listed_link_key(known: &MembershipState, channel: Channel) -> Option<PublicKe
 }
 
 async fn send(
-    (connector, listed): (Connector, Option<PublicKey>),
+    connector: Connector,
+    listed: Option<PublicKey>,
     request: Request,
     connection: Arc<Mutex<PeerConnection>>,
     results: mpsc::UnboundedSender<Input>,
