@@ -144,7 +144,7 @@ pub(crate) const TABLE: &[Row] = &[
     row(CHAT_CORE, &[TEXT, SDK]).never(&[NODE]),
     // Applications add HTTP routes to the node, so they depend on the protocol indirectly. They
     // must not use it directly.
-    row(CHAT, &[CHAT_CORE, UTIL, SDK, OUTVOTE, NODE, GATEWAY, HTTPS]).never(&[SIM]),
+    row(CHAT, &[CHAT_CORE, UTIL, SDK, OUTVOTE, OPERATOR]).never(&[SIM]),
     row(KV, &[SDK, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES]).never(&[SIM]),
     // It measures replicas as processes of their own, from outside: through the client, and as
     // attackers through bare links. Only the library benchmark runs replicas in its own process.

@@ -1,7 +1,8 @@
 //! Finds the bytes of the operations that a block applied. An operation that was ordered before an
 //! earlier request of its session is held, and a later block applies it without its bytes.
 
-use outvote_node::{ExecutedRequest, ExecutedResult};
+use outvote::replica::ExecutedResult;
+use outvote::unstable::local::ExecutedRequest;
 use outvote_sdk::Digest;
 use outvote_sdk::protocol::ResultKind;
 use std::borrow::Cow;

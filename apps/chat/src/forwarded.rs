@@ -3,7 +3,8 @@
 
 use crate::marks::FORWARDED_PREFIX;
 use futures_util::future::join_all;
-use outvote_node::NodeHandle;
+use outvote::NodeHandle;
+use outvote::unstable::messages::receive;
 use outvote_sdk::committee::ReplicaId;
 use tokio::sync::mpsc;
 
@@ -19,7 +20,7 @@ pub(crate) struct Forwarded {
 impl Forwarded {
     /// Starts the task that sorts the messages. It ends when the node or a service stops.
     pub(crate) fn start(handle: &NodeHandle) -> Self {
-        let mut messages = handle.receive_forwarded();
+        let mut messages = receive(handle);
         let (to_requests, requests) = mpsc::channel(WAITING_MAX);
         let (to_marks, marks) = mpsc::channel(WAITING_MAX);
         tokio::spawn(async move {
@@ -46,8 +47,8 @@ pub(crate) fn members(handle: &NodeHandle) -> impl Iterator<Item = ReplicaId> + 
 pub(crate) async fn to_each_peer<F: Future<Output = ()>>(handle: &NodeHandle, task: impl Fn(ReplicaId) -> F) {
     loop {
         let epoch = handle.committee().committee.epoch();
-        let me = handle.me();
-        let peers = join_all(members(handle).filter(|id| *id != me).map(&task));
+        let me = handle.place();
+        let peers = join_all(members(handle).filter(|id| Some(*id) != me).map(&task));
         tokio::select! {
             () = async { peers.await; std::future::pending().await } => {}
             () = handle.until_after(epoch) => {}

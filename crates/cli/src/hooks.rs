@@ -79,7 +79,7 @@ impl Hooks for AppOption {
             let replicas = addresses_for_link(file, Some(own.consensus_key));
             // A browser stores a user's key per address, so the owner should start at the public
             // one.
-            let public = outvote_chat::public_url(network, file.address(handle.me()).unwrap_or_default());
+            let public = outvote_node::public_url(network, file.address(handle.me()).unwrap_or_default());
             let url = public.unwrap_or_else(|| local_url(network.http));
             let link = invitation.link_with_hints(&url, "", &replicas, &anchor_for_link(file));
             let place = if is_local(&link) { " on this machine" } else { "" };

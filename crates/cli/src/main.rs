@@ -134,6 +134,7 @@ fn main() -> ExitCode {
 }
 
 fn run() -> Result<ExitCode, failure::Failure> {
+    outvote_chat::register();
     let arguments = match parsed() {
         Ok(arguments) => arguments,
         Err(error) => {

@@ -19,6 +19,6 @@ pub use outvote_node::{ApiError, AppRoutes, Route};
 pub use outvote_node::{
     BackupConfig, BatchConfig, BlobConfig, DiskConfig, ExecutedBlock, ExecutedBlocks, ExecutedResult,
     ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig, LogFormat, Network, Node,
-    NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig, RecoveryConfig, RunningNode,
-    Settings, Status, Timeouts, status,
+    NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, RecoveryConfig, RunningNode, Settings, Status,
+    Timeouts, status,
 };

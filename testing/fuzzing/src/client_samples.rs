@@ -49,7 +49,7 @@ pub fn to_replica() -> Vec<ToReplica> {
             credential: BlobCredential::Query(blob(b"may I?")),
             action: BlobAction::PutChunk(1, blob(b"chunk")),
         })),
-        ToReplica::Seen(blob(b"seen")),
+        ToReplica::Broadcast(blob(b"seen")),
         ToReplica::Introduce { key: PublicKey([1; 32]), signature: SIGNATURE },
         ToReplica::WatchQuery {
             id: 1,

@@ -204,7 +204,7 @@ impl World {
             | ToReplica::Behave { .. }
             | ToReplica::GetGossip { .. }
             | ToReplica::Gossip(_)
-            | ToReplica::Seen(_)
+            | ToReplica::Broadcast(_)
             | ToReplica::Forwarded(_)
             | ToReplica::RouteMessage(_)
             | ToReplica::Introduce { .. }

@@ -2,13 +2,15 @@
 //! read the data.
 
 use super::error::ask_bytes;
-use super::extract::QueryString;
 use axum::Json;
 use axum::extract::State;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{self, count, object, open_object, text};
+use outvote::{NodeHandle, Route};
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
-pub(super) use outvote_gateway::extract::query_bytes as bytes;
-use outvote_node::schema::{self, count, object, open_object, text};
-use outvote_node::{ApiError, NodeHandle, Route};
+use outvote_operator::unstable::web::extract;
+use outvote_operator::unstable::web::extract::QueryString;
+pub(super) use outvote_operator::unstable::web::extract::query_bytes as bytes;
 use outvote_sdk::unstable::encoding::MAX_QUERY_BYTES;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -62,7 +64,7 @@ pub(crate) async fn ask(
 /// `POST /api/v1/ask`, for a query that is too long for a URL.
 pub(crate) async fn ask_long(
     state: State<NodeHandle>,
-    super::extract::Json(query): super::extract::Json<AskQuery>,
+    extract::Json(query): extract::Json<AskQuery>,
 ) -> Result<Json<Value>, ApiError> {
     ask(state, QueryString(query)).await
 }

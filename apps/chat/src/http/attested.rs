@@ -2,16 +2,18 @@
 //! A browser verifies every signature, so this replica can omit an item but cannot invent or alter
 //! one.
 
-use super::answers::with_slot;
 use super::authorization::ReadAuthorizer;
-use super::gateway::Gateway;
 use super::nonce_access::{self, ReadableSession};
 use axum::Json;
 use axum::extract::{FromRef, State};
 use futures_util::future::join_all;
 use outvote::membership::PendingChange;
-use outvote_node::schema::{count, hexadecimal, list, object, text};
-use outvote_node::{ApiError, AppRoutes, Attestation, Route, Subject};
+use outvote::replica::ApiError;
+use outvote::replica::schema::{count, hexadecimal, list, object, text};
+use outvote::unstable::attestations::{Attestation, Subject, attest, signed_changes};
+use outvote::unstable::messages::is_reachable;
+use outvote::{AppRoutes, Route};
+use outvote_operator::unstable::web::{Gateway, with_slot};
 use outvote_sdk::committee::ReplicaId;
 use outvote_sdk::protocol::encode;
 use serde_json::{Value, json};
@@ -73,22 +75,29 @@ impl Collector {
             let client = &client;
             let name = &subject.report_name();
             let committee = &handle.committee().committee;
-            let online =
-                (0..).map(ReplicaId).take(committee.members.len()).filter(|id| handle.reaches(*id)).count();
+            let online = (0..)
+                .map(ReplicaId)
+                .take(committee.members.len())
+                .filter(|id| is_reachable(handle, *id))
+                .count();
             // An unconfirmed message is shown only after its nonce has been checked.
             let is_urgent = matches!(subject, Subject::NextNonce(_))
                 && committee.quorum().is_ok_and(|sizes| online >= sizes.weak());
             let members = (0..).map(ReplicaId).zip(handle.committee().committee.members.iter());
-            let asked = members.filter(|(id, _)| *id != handle.me()).map(|(id, member)| async move {
-                let patience =
-                    if is_urgent && !handle.reaches(id) { OFFLINE_TIMEOUT } else { RESPONSE_TIMEOUT };
-                let report = timeout(patience, client.inspect(id, name)).await.ok()?.ok()?;
-                let attestation: Attestation = serde_json::from_str(&report).ok()?;
-                let is_own = attestation.key == member.consensus_key.to_hex();
-                (is_own && report.len() <= REPORT_BYTES_MAX).then_some(attestation)
-            });
+            let asked =
+                members.filter(|(id, _)| Some(*id) != handle.place()).map(|(id, member)| async move {
+                    let patience = if is_urgent && !is_reachable(handle, id) {
+                        OFFLINE_TIMEOUT
+                    } else {
+                        RESPONSE_TIMEOUT
+                    };
+                    let report = timeout(patience, client.inspect(id, name)).await.ok()?.ok()?;
+                    let attestation: Attestation = serde_json::from_str(&report).ok()?;
+                    let is_own = attestation.key == member.consensus_key.to_hex();
+                    (is_own && report.len() <= REPORT_BYTES_MAX).then_some(attestation)
+                });
             let (others, own) =
-                tokio::join!(join_all(asked), timeout(RESPONSE_TIMEOUT, handle.attest(subject)));
+                tokio::join!(join_all(asked), timeout(RESPONSE_TIMEOUT, attest(handle, subject)));
             Ok(others.into_iter().chain(own).flatten().collect())
         })
         .await
@@ -146,7 +155,7 @@ fn about_changes() -> Route {
 
 /// `GET /api/v1/changes`
 async fn changes(State(collector): State<Collector>) -> Json<Value> {
-    let known = collector.gateway.handle().signed_changes();
+    let known = signed_changes(collector.gateway.handle());
     let addresses = known.addresses.iter().map(
         |signed| json!({"body": hex::encode(encode(&signed.body)), "signature": hex::encode(signed.signature.0)}),
     );

@@ -6,13 +6,15 @@
 
 use super::changes::person_of;
 use super::error::{ask_bytes, no_such_room, stopping};
+use crate::registration::HTTP_TOKEN;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
+use outvote::NodeHandle;
+use outvote::replica::ApiError;
+use outvote::unstable::local::read_state;
 use outvote_chat_core::readers::{is_lobby_member, may_read};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, Registration};
-use outvote_node::ReplicaFile;
-use outvote_node::{ApiError, NodeHandle};
 use outvote_sdk::protocol::Sequence;
 use outvote_sdk::{Digest, KeyPair, PublicKey, StateReader};
 use outvote_util::os::UnixMode as _;
@@ -91,7 +93,7 @@ impl LocalReader {
         let answer = ask_bytes(&self.handle, self.bytes(query)?).await.map(|(_, answer)| answer);
         let Some(user) = self.user else { return answer };
         let query = query.clone();
-        let limiting = self.handle.read_state(move |state| limited_to(&user, &query, answer, state));
+        let limiting = read_state(&self.handle, move |state| limited_to(&user, &query, answer, state));
         limiting.await.ok_or_else(stopping)?
     }
 }
@@ -141,7 +143,7 @@ pub(crate) struct ReadAuthorizer {
 
 impl ReadAuthorizer {
     pub(crate) fn new(handle: &NodeHandle) -> Self {
-        let path = handle.home().join(ReplicaFile::HttpToken);
+        let path = HTTP_TOKEN.path(handle.home());
         let token = (!handle.committee().committee.demo).then(|| token(&path)).and_then(|token| {
             token
                 .inspect_err(|error| {
@@ -179,7 +181,7 @@ fn token(path: &Path) -> io::Result<String> {
         writeln!(file, "{}", hex::encode(&random.seed()[..]))?;
         outvote_util::fs::sync_all(&file)?;
     }
-    let token = outvote_node::text_file::read_small(path).map_err(io::Error::other)?.trim().to_string();
+    let token = outvote_util::fs::text_file::read_small(path).map_err(io::Error::other)?.trim().to_string();
     let is_long = token.len() >= TOKEN_BYTES;
     is_long
         .then_some(token)

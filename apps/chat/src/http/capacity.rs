@@ -1,8 +1,8 @@
 //! Publishes the disk space that this replica offers for blobs (`blobs.capacity`).
 
 use super::authorization::LocalReader;
+use outvote::NodeHandle;
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, capacity_statement};
-use outvote_node::NodeHandle;
 use outvote_sdk::KeyPair;
 use outvote_sdk::client::ClientError;
 use outvote_sdk::client::untyped::Outcome;

@@ -6,8 +6,10 @@
 use super::authorization::LocalReader;
 use super::feed::Notification;
 use crate::applied_operations::{Applied, AppliedOperations};
+use outvote::NodeHandle;
+use outvote::replica::{ExecutedBlock, ExecutedResult};
+use outvote::unstable::local::ExecutedRequest;
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, Decision, LOBBY, Restriction};
-use outvote_node::{ExecutedBlock, ExecutedRequest, ExecutedResult, NodeHandle};
 use outvote_sdk::PublicKey;
 use outvote_sdk::protocol::{BoundedVec, Sequence};
 use std::collections::BTreeMap;

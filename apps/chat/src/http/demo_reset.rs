@@ -3,12 +3,14 @@
 
 use super::ask::bytes;
 use super::error::{ask, ask_bytes, unexpected};
-use super::extract::{Json, NoParameters};
 use axum::extract::State;
 use axum::http::StatusCode;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{flag, object, up_to};
+use outvote::unstable::demo::{DemoReset, demo_directory};
+use outvote::{NodeHandle, Route};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, LOBBY, ReadMark};
-use outvote_node::schema::{flag, object, up_to};
-use outvote_node::{ApiError, DemoReset, NodeHandle, Route, demo_directory};
+use outvote_operator::unstable::web::extract::{Json, NoParameters};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::io;

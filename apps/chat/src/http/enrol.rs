@@ -1,8 +1,8 @@
 //! A helper for tests and benchmarks that registers users in a new chat, as a replica's owner
 //! would.
 
+use outvote::NodeDir;
 use outvote_chat_core::{ChatOperation, Invitation, LOBBY, MAX_GUESTS, Opens, owner_link_operation};
-use outvote_node::NodeDir;
 use outvote_sdk::client::untyped::Outcome;
 use outvote_sdk::keys::sign_author;
 use outvote_sdk::protocol::{Blob, Domain, Operation, WallTime};

@@ -1,9 +1,10 @@
 //! Converts the chat's rejections and other failures into the common HTTP error format.
 
 use axum::http::StatusCode;
+use outvote::NodeHandle;
+use outvote::replica::ApiError;
 use outvote_chat_core::{ChatAnswer, ChatError, ChatQuestion};
-pub(crate) use outvote_gateway::error::{from_client, stopping, wrong_method};
-use outvote_node::{ApiError, NodeHandle};
+pub(crate) use outvote_operator::unstable::web::errors::{from_client, stopping, wrong_method};
 use outvote_sdk::protocol::Sequence;
 
 /// Runs a query against this replica's own state.

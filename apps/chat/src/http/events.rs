@@ -2,7 +2,6 @@
 
 use super::authorization::reader_of;
 use super::changes::person_of;
-use super::extract::QueryString;
 use super::feed::{Feed, Listener, Notification, ROOMS_KNOWN_MAX, event, evidence_events, status_event};
 use super::stream_timers::StreamTimers;
 use crate::marks::NewMark;
@@ -11,9 +10,12 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
+use outvote::replica::{ApiError, Status};
+use outvote::unstable::local::{last_executed, public_status, read_state};
+use outvote::{NodeHandle, Route};
 use outvote_chat_core::readers::{may_read, shares_reading};
-pub(super) use outvote_gateway::listener_slots::{Caller, UNBUFFERED, address_of};
-use outvote_node::{ApiError, NodeHandle, Route, Status};
+use outvote_operator::unstable::web::extract::QueryString;
+pub(super) use outvote_operator::unstable::web::listener_slots::{Caller, UNBUFFERED, address_of};
 use outvote_sdk::PublicKey;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -91,7 +93,7 @@ pub(super) async fn stream_of(
         Some(query) => Some(Reader::of(&feed.handle, super::ask::bytes(query)?).await?),
         None => None,
     };
-    let first = Some(first(&feed.handle.report()).into());
+    let first = Some(first(&public_status(&feed.handle)).into());
     let state =
         StreamState { handle: feed.handle.clone(), listener, reader, pace, first, hint: Box::new(hint) };
     let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
@@ -165,7 +167,7 @@ impl StreamState {
                 return Some(event("mark", &mark.to_string()).into());
             }
             (Notification::Profile(_), Some(_)) => {
-                let hint = json!({"sequence": self.handle.last_executed().borrow().0});
+                let hint = json!({"sequence": last_executed(&self.handle).borrow().0});
                 return Some(event("profiles", &hint.to_string()).into());
             }
             (Notification::Closed(room), Some(reader)) if reader.rooms.contains(&*room) => room,
@@ -225,7 +227,7 @@ impl Reader {
         }
         let person = self.person;
         let name = Arc::clone(&room);
-        let Some(is_allowed) = handle.read_state(move |state| may_read(&person, &name, state)).await else {
+        let Some(is_allowed) = read_state(handle, move |state| may_read(&person, &name, state)).await else {
             return false;
         };
         if self.access.len() >= ROOMS_KNOWN_MAX {
@@ -245,5 +247,5 @@ impl Reader {
 }
 
 async fn sees_marks(handle: &NodeHandle, person: PublicKey) -> bool {
-    handle.read_state(move |state| shares_reading(&person, state)).await.unwrap_or(false)
+    read_state(handle, move |state| shares_reading(&person, state)).await.unwrap_or(false)
 }

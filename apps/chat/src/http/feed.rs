@@ -11,11 +11,12 @@
 
 use super::authorization::LocalReader;
 use super::changes::{Changed, Changes};
-use super::listener_slots::{ListenerSlot, ListenerSlots};
 use super::messages;
 use axum::body::Bytes;
+use outvote::NodeHandle;
+use outvote::replica::{ExecutedBlocks, Status};
 use outvote_chat_core::MAX_PAGE;
-use outvote_node::{ExecutedBlocks, NodeHandle, Status};
+use outvote_operator::unstable::web::listener_slots::{ListenerSlot, ListenerSlots};
 use outvote_sdk::PublicKey;
 use outvote_sdk::protocol::Sequence;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,13 +2,16 @@
 //! which the web app replays in slow motion. The stream also announces a pending reset of the demo.
 
 use super::events::UNBUFFERED;
-use super::extract::{NoParameters, QueryString};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use futures_util::{Stream, StreamExt, stream};
-use outvote_node::{ApiError, DemoReset, NodeHandle, Route, demo_directory};
+use outvote::replica::ApiError;
+use outvote::unstable::demo;
+use outvote::unstable::demo::{DemoReset, demo_directory};
+use outvote::{NodeHandle, Route};
+use outvote_operator::unstable::web::extract::{NoParameters, QueryString};
 use serde_json::{Value, json};
 use std::convert::Infallible;
 use std::path::PathBuf;
@@ -37,7 +40,7 @@ pub(crate) async fn heard(
     State(handle): State<NodeHandle>,
     QueryString(NoParameters {}): QueryString<NoParameters>,
 ) -> Result<impl IntoResponse, ApiError> {
-    let lines = handle.demo().heard().ok_or_else(|| {
+    let lines = demo::heard(&handle).ok_or_else(|| {
         let hint = "this works only in a demo; start one with `outvote demo`";
         ApiError::new(
             StatusCode::FORBIDDEN,

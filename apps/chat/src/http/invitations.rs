@@ -1,12 +1,13 @@
 //! The route that checks whether an invitation link is still valid.
 
 use super::error::{ask, unexpected};
-use super::extract::{Segment, key};
 use axum::Json;
 use axum::extract::State;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{self, count, object, one_of};
+use outvote::{NodeHandle, Route};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, InvitationStatus};
-use outvote_node::schema::{self, count, object, one_of};
-use outvote_node::{ApiError, NodeHandle, Route};
+use outvote_operator::unstable::web::extract::{Segment, key};
 
 const KEY: &str = "the invitation link's public key, 64 hexadecimal digits";
 

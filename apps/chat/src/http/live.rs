@@ -12,23 +12,25 @@
 use super::authorization::LocalReader;
 use super::changes::{Changed, Changes, Written};
 use super::events::{Caller, stream_of};
-use super::extract::QueryString;
 use super::feed::{
     EVENTS_KEPT, Feed, Notification, REPORT_EVERY, ROOMS_KNOWN_MAX, WAITING_MAX, event, evidence_events,
     forward,
 };
-use super::gateway::Gateway;
 use super::messages;
-use super::statements::Statements;
 use super::stream_timers::StreamTimers;
 use crate::marks::NewMark;
 use crate::unconfirmed::Hint;
 use axum::extract::State;
 use axum::response::Response;
 use futures_util::{FutureExt, StreamExt, stream};
+use outvote::replica::schema::flag;
+use outvote::replica::{ApiError, ExecutedBlocks, Status};
+use outvote::unstable::demo::relayed;
+use outvote::unstable::local::last_executed;
+use outvote::{NodeHandle, Route};
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
-use outvote_node::schema::flag;
-use outvote_node::{ApiError, ExecutedBlocks, NodeHandle, Route, Status};
+use outvote_operator::unstable::web::extract::QueryString;
+use outvote_operator::unstable::web::{Gateway, Statements};
 use outvote_sdk::protocol::Sequence;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -87,7 +89,7 @@ pub(crate) async fn live(
         live.joined.notify_one();
         live.statements.borrow().clone() + &evidence_events(report, &mut BTreeSet::new())
     };
-    let executed = live.feed.handle.last_executed();
+    let executed = last_executed(&live.feed.handle);
     stream_of(
         &live.feed,
         caller,
@@ -284,7 +286,7 @@ impl Rooms {
         written: Written,
         last: Option<Sequence>,
     ) -> (String, Option<u64>) {
-        let sequence = *self.handle.last_executed().borrow();
+        let sequence = *last_executed(&self.handle).borrow();
         let local_reader = LocalReader::of(&self.handle).await;
         let Ok((_, end)) = messages::page(&local_reader, &room, Some(0), None, 1, None).await else {
             // The room is private, or the replica cannot answer right now. Send a hint, so that
@@ -331,7 +333,7 @@ impl Rooms {
         let ChatAnswer::Entries { entries, .. } = ChatAnswer::parse(&answered.answer).ok()? else {
             return None;
         };
-        let mut notifier = json!(self.handle.demo().falsified(&answered).unwrap_or(answered).signed()?);
+        let mut notifier = json!(relayed(&self.handle, answered).signed()?);
         notifier["room"] = room.into();
         notifier["after"] = after.into();
         notifier["limit"] = ENTRIES_MAX.into();

@@ -1,14 +1,15 @@
 //! `/api/v1/marks`: takes a device's read mark, and shows marks to the members of their rooms.
 
-use super::answers::with_slot;
 use super::ask::{bytes, query_schema};
 use super::authorization::reader_of;
-use super::extract::{Json, QueryString};
 use crate::marks::{Marks, Refusal};
 use axum::extract::State;
 use axum::http::StatusCode;
-use outvote_node::schema::{flag, hexadecimal, list, object, text};
-use outvote_node::{ApiError, AppRoutes, Route};
+use outvote::replica::ApiError;
+use outvote::replica::schema::{flag, hexadecimal, list, object, text};
+use outvote::{AppRoutes, Route};
+use outvote_operator::unstable::web::extract::{Json, QueryString};
+use outvote_operator::unstable::web::with_slot;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;

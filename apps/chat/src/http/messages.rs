@@ -3,10 +3,12 @@
 
 use super::authorization::LocalReader;
 use super::error::{stopping, unexpected};
+use outvote::NodeHandle;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{count, flag, hexadecimal, list, maybe, object, text};
+use outvote::unstable::local::read_state;
 use outvote_chat_core::view::{Item, Timeline};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, Content, EntryView, MessageView, Nick, edited_entries};
-use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, text};
-use outvote_node::{ApiError, NodeHandle};
 use outvote_sdk::PublicKey;
 use serde::Serialize;
 use serde_json::Value;
@@ -134,7 +136,7 @@ pub(crate) async fn with_edits(
     handle: &NodeHandle,
     mut messages: Vec<ShownMessage>,
 ) -> Result<Vec<ShownMessage>, ApiError> {
-    let edited = handle.read_state(move |state| {
+    let edited = read_state(handle, move |state| {
         for message in &mut messages {
             let mut timeline = Timeline::default();
             edited_entries(&message.room, message.index, state)

@@ -48,19 +48,19 @@ use crate::forwarded::Forwarded;
 use crate::marks::Marks;
 use crate::push::{Notifier, PushConfig};
 use crate::unconfirmed::Unconfirmed;
-use answers::Answers;
 use axum::extract::DefaultBodyLimit;
-use gateway::Gateway;
-use outvote_gateway::{answers, cluster, extract, gateway, listener_slots, statements};
-use outvote_node::{AppRoutes, NodeHandle};
-use statements::Statements;
+use outvote::unstable::settings::section;
+use outvote::{AppRoutes, NodeHandle};
+use outvote_operator::unstable::web::{Gateway, Statements, read_routes};
 use std::time::Duration;
 
-/// Builds the chat's HTTP routes for this node, to be passed to `outvote_node::Node::routes`. Must
+/// Builds the chat's HTTP routes for this node, to be passed to `outvote::Node::routes`. Must
 /// be called inside a tokio runtime. It also starts the replica's push sender.
+///
+/// Call [`register`](crate::register) before the node is opened.
 #[must_use]
 pub fn routes(handle: &NodeHandle) -> AppRoutes {
-    routes_with_push(handle, handle.push_config())
+    routes_with_push(handle, section(handle))
 }
 
 /// Like [`routes`], but uses these settings instead of the section `[push]` of the configuration.
@@ -74,13 +74,12 @@ pub fn routes_with_push(handle: &NodeHandle, push: PushConfig) -> AppRoutes {
 #[doc(hidden)]
 #[must_use]
 pub fn routes_with_timeout(handle: &NodeHandle, timeout: Duration) -> AppRoutes {
-    routes_with(handle, handle.push_config(), Some(timeout))
+    routes_with(handle, section(handle), Some(timeout))
 }
 
 fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>) -> AppRoutes {
     let gateway = Gateway::new(handle, timeout);
     let feed = feed::Feed::start(handle);
-    let answers = Answers::new(handle, &gateway);
     let statements = Statements::new(handle, &gateway);
     let forwarded = Forwarded::start(handle);
     let waiting = Unconfirmed::start(handle, timeout, forwarded.requests);
@@ -91,13 +90,9 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
     upgrade::start(handle);
     capacity::start(handle);
     let signed = AppRoutes::new()
-        .get("/api/v1/answers", answers::about(ask::QUERY_DOC), answers::answer)
-        .post("/api/v1/answers", answers::about_long(), answers::answer_long)
-        .with_state(answers)
-        .get("/api/v1/statements", statements::about(), statements::statements)
-        .with_state(statements)
         .get("/api/v1/live", live::about(), live::live)
         .with_state(live)
+        .merge(read_routes(&gateway, &statements, ask::QUERY_DOC))
         .merge(attested::routes(&gateway, &authorizer))
         .merge(unconfirmed::routes(&waiting))
         .merge(marks::routes(&read_marks));
@@ -105,7 +100,6 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
         .get("/api/v1/ask", ask::about(), ask::ask)
         .post("/api/v1/ask", ask::about_long(), ask::ask_long)
         .get("/api/v1/rules", ask::about_rules(), ask::rules)
-        .get("/api/v1/cluster", cluster::about(), cluster::cluster)
         .get("/api/v1/invitations/{key}", invitations::about(), invitations::status)
         .get("/api/v1/heard", heard::about(), heard::heard)
         .post("/api/v1/start-over", demo_reset::about(), demo_reset::reset)

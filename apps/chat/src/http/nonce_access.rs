@@ -3,13 +3,15 @@
 use super::ask::{bytes, query_schema};
 use super::authorization::{ReadAuthorizer, access_denied, is_by_invitation};
 use super::error::{ask_bytes, stopping};
-use super::extract::{QueryString, Segment, key};
 use crate::wall_clock::wall;
 use axum::extract::{FromRef, FromRequestParts};
 use axum::http::request::Parts;
+use outvote::replica::{ApiError, schema};
+use outvote::unstable::local::read_state;
+use outvote::{NodeHandle, Route};
 use outvote_chat_core::ChatQuestion;
 use outvote_chat_core::writers::is_writer;
-use outvote_node::{ApiError, NodeHandle, Route, schema};
+use outvote_operator::unstable::web::extract::{QueryString, Segment, key};
 use outvote_sdk::PublicKey;
 use serde::Deserialize;
 
@@ -65,7 +67,7 @@ pub(super) async fn check(handle: &NodeHandle, session: PublicKey, query: Vec<u8
     ask_bytes(handle, query).await?;
     let is_allowed = match ChatQuestion::decode(&question) {
         Ok(ChatQuestion::Room { room }) => {
-            let lookup = handle.read_state(move |state| is_writer(&session, &room, wall(), state));
+            let lookup = read_state(handle, move |state| is_writer(&session, &room, wall(), state));
             lookup.await.ok_or_else(stopping)?
         }
         _ => reader == session,

@@ -2,10 +2,10 @@
 
 use super::authorization::is_by_invitation;
 use super::error::ask;
+use outvote::{NodeDir, NodeHandle};
 use outvote_chat_core::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, owner_link_statement,
 };
-use outvote_node::{NodeDir, NodeHandle};
 use outvote_sdk::KeyPair;
 use outvote_sdk::client::ClientError;
 use outvote_sdk::client::untyped::Outcome;

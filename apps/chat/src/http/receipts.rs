@@ -4,15 +4,17 @@
 use super::authorization::{LocalReader, is_by_invitation};
 use super::changes::person_of;
 use super::error::{ask, ask_bytes, from_client};
-use super::extract::{QueryString, optional_key};
-use super::gateway::Gateway;
 use super::local_view::READER;
 use axum::extract::State;
 use axum::http::StatusCode;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{key, up_to};
+use outvote::unstable::local::last_executed;
+use outvote::{NodeHandle, Route};
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, EntryView, is_personal};
-use outvote_gateway::submission::{RECEIPT_TIMEOUT, receipt_schema};
-use outvote_node::schema::{key, up_to};
-use outvote_node::{ApiError, NodeHandle, Route};
+use outvote_operator::unstable::web::Gateway;
+use outvote_operator::unstable::web::extract::{QueryString, optional_key};
+use outvote_operator::unstable::web::submission::{RECEIPT_TIMEOUT, receipt_schema};
 use outvote_sdk::client::ClientError;
 use outvote_sdk::protocol::Sequence;
 use outvote_sdk::{Digest, PublicKey, Receipt};
@@ -145,7 +147,7 @@ async fn look_up(
     let asking = client.receipt_at_with_payloads(block, position, payloads);
     // If this replica has executed the block, a missing receipt will not appear later, so use the
     // shorter timeout.
-    let is_executed = *gateway.handle().last_executed().borrow() >= block;
+    let is_executed = *last_executed(gateway.handle()).borrow() >= block;
     let time_limit = gateway.timeout_or(if is_executed { EXECUTION_TIMEOUT } else { RECEIPT_TIMEOUT });
     match tokio::time::timeout(time_limit, asking).await {
         Ok(Ok(receipt)) => Ok(Lookup::Found(Box::new(receipt))),

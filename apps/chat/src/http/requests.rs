@@ -1,13 +1,14 @@
 //! The route that submits a signed request, and returns its outcome and receipt.
 
 use super::changes::person_of;
-use super::extract::Json;
-use super::gateway::Gateway;
 use axum::extract::State;
+use outvote::Route;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{count, list, maybe, object, one_of, open_object, text};
 use outvote_chat_core::{ChatAnswer, ChatError, ChatOperation};
-use outvote_gateway::submission::{RECEIPT_TIMEOUT, Submission, receipt_of, receipt_schema};
-use outvote_node::schema::{count, list, maybe, object, one_of, open_object, text};
-use outvote_node::{ApiError, Route};
+use outvote_operator::unstable::web::Gateway;
+use outvote_operator::unstable::web::extract::Json;
+use outvote_operator::unstable::web::submission::{RECEIPT_TIMEOUT, Submission, receipt_of, receipt_schema};
 use outvote_sdk::Answer;
 use outvote_sdk::client::untyped::Outcome;
 use outvote_sdk::protocol::Request;

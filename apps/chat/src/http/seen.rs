@@ -1,12 +1,13 @@
 //! `POST /api/v1/seen`: receives a device's acknowledgement of messages, and tells the device how
 //! its subscription is doing.
 
-use super::extract::Json;
 use crate::push::{Failure, Notifier, Seen, SeenError};
 use axum::extract::State;
 use axum::http::StatusCode;
-use outvote_node::schema::{fixed_bytes, maybe, object, one_of, text};
-use outvote_node::{ApiError, Route};
+use outvote::Route;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{fixed_bytes, maybe, object, one_of, text};
+use outvote_operator::unstable::web::extract::Json;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;

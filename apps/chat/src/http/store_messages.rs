@@ -1,7 +1,6 @@
 //! U25: offers the store of unconfirmed requests, the read marks and other users' receipts on the
 //! client port, for clients without HTTP.
 
-use super::gateway::Gateway;
 use super::marks::marks_for;
 use super::unconfirmed::requests_for;
 use super::{nonce_access, receipts};
@@ -9,7 +8,9 @@ use crate::marks::Marks;
 use crate::unconfirmed::Unconfirmed;
 use futures_util::StreamExt as _;
 use futures_util::stream::poll_fn;
+use outvote::unstable::messages::receive_client_calls;
 use outvote_chat_core::StoreMessage;
+use outvote_operator::unstable::web::Gateway;
 use outvote_sdk::protocol::decode;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -24,17 +25,16 @@ pub(super) fn start(gateway: &Gateway, unconfirmed: &Arc<Unconfirmed>, marks: &A
     let gateway = gateway.clone();
     let marks = Arc::clone(marks);
     let unconfirmed = Arc::clone(unconfirmed);
-    let mut messages = unconfirmed.handle().receive_route_messages();
+    let mut messages = receive_client_calls(unconfirmed.handle());
     let mut blocks = unconfirmed.handle().executed();
     tokio::spawn(async move {
         let unconfirmed = &unconfirmed;
         let marks = &marks;
         let gateway = &gateway;
         let messages = poll_fn(|context| messages.poll_recv(context));
-        let responding = messages.for_each_concurrent(IN_FLIGHT_MAX, |(bytes, responder)| async move {
-            if let Some(response) = respond(gateway, unconfirmed, marks, &bytes).await {
-                // Sending fails only if the client has gone.
-                let _ = responder.send(response.to_string().into_bytes());
+        let responding = messages.for_each_concurrent(IN_FLIGHT_MAX, |call| async move {
+            if let Some(response) = respond(gateway, unconfirmed, marks, &call.message).await {
+                call.respond(&response);
             }
         });
         tokio::select! {

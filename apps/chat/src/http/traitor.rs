@@ -1,17 +1,17 @@
 //! The route that makes a replica in the demo start or stop lying.
 
 use super::error::from_client;
-use super::extract::Json;
-use super::gateway::Gateway;
 use crate::demo_replacement;
 use axum::extract::State;
 use axum::http::StatusCode;
 use futures_util::future::join_all;
-use outvote_node::schema::{behaviour, flag, object, up_to};
-use outvote_node::status::ReplicaStatus;
-use outvote_node::{
-    ApiError, LiarRefusal, NodeHandle, Route, demo_directory, liar_refusal, lock_liar_changes,
-};
+use outvote::replica::ApiError;
+use outvote::replica::schema::{behaviour, flag, object, up_to};
+use outvote::replica::status::ReplicaStatus;
+use outvote::unstable::demo::{LiarRefusal, demo_directory, liar_refusal, lock_liar_changes};
+use outvote::{NodeHandle, Route};
+use outvote_operator::unstable::web::Gateway;
+use outvote_operator::unstable::web::extract::Json;
 use outvote_sdk::client::ClientError;
 use outvote_sdk::committee::ReplicaId;
 use outvote_sdk::{Client, PublicKey};

@@ -1,18 +1,19 @@
 //! `/api/v1/unconfirmed`: takes a signed request that has to wait for the quorum, and shows the
 //! waiting messages to the readers of their rooms.
 
-use super::answers::with_slot;
 use super::ask::{bytes, query_schema};
 use super::authorization::reader_of;
 use super::changes::person_of;
-use super::extract::{Json, QueryString};
 use super::requests::decode_checked;
 use crate::unconfirmed::{Refusal, Unconfirmed};
 use axum::extract::State;
 use axum::http::StatusCode;
-use outvote_gateway::submission::Submission;
-use outvote_node::schema::{flag, hexadecimal, list, object};
-use outvote_node::{ApiError, AppRoutes, Route};
+use outvote::replica::ApiError;
+use outvote::replica::schema::{flag, hexadecimal, list, object};
+use outvote::{AppRoutes, Route};
+use outvote_operator::unstable::web::extract::{Json, QueryString};
+use outvote_operator::unstable::web::submission::Submission;
+use outvote_operator::unstable::web::with_slot;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;

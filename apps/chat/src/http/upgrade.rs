@@ -1,7 +1,8 @@
 //! Upgrades the chat to the newest rules version automatically.
 
+use outvote::NodeHandle;
+use outvote::unstable::upgrades::approve_rules;
 use outvote_chat_core::ChatSwitch;
-use outvote_node::{NodeHandle, approve_rules};
 
 /// Starts a task that collects approvals for the newest rules version, and then registers this
 /// replica's owner link. It ends at the latest when the node stops.

@@ -2,8 +2,8 @@
 
 use super::service::Marks;
 use crate::forwarded::to_each_peer;
+use outvote::unstable::messages::{Connection, is_reachable};
 use outvote_sdk::committee::ReplicaId;
-use outvote_sdk::protocol::Blob;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
@@ -41,7 +41,7 @@ async fn forward_to(marks: &Marks, peer: ReplicaId) {
             resent += 1;
             sent = None;
         }
-        if !marks.handle().reaches(peer) {
+        if !is_reachable(marks.handle(), peer) {
             sent = None;
             reached_at = Instant::now();
             resent = 0;
@@ -77,13 +77,13 @@ fn unsent(marks: &Marks, sent: Option<u64>) -> (Vec<Vec<u8>>, u64) {
 /// Sends marks for a while. Returns the position after the last one, or `None`
 /// if the connection fails.
 async fn run_connection(marks: &Marks, peer: ReplicaId, mut sent: Option<u64>) -> Option<u64> {
-    let mut connection = marks.handle().forward_to(peer).await?;
+    let mut connection = Connection::open(marks.handle(), peer).await?;
     let mut changes = marks.changes();
     let close_at = Instant::now() + CONNECTION_TIME;
     loop {
         let (messages, end) = unsent(marks, sent);
         for message in messages {
-            connection.send(Blob::new(message)?).await?;
+            connection.send(message).await.ok()?;
         }
         sent = Some(end);
         tokio::select! {

@@ -3,11 +3,13 @@
 use super::forwarding::forward;
 use super::rate_limit::RateLimit;
 use super::store::{Record, Store};
+use crate::registration::READ_MARKS;
 use crate::wall_clock::wall;
+use outvote::NodeHandle;
+use outvote::unstable::local::read_state;
 use outvote_chat_core::Mark;
 use outvote_chat_core::readers::{group_of, is_by_device, is_by_reader, shares_in};
 use outvote_chat_core::subscriptions::user_of;
-use outvote_node::{NodeHandle, ReplicaFile};
 use outvote_sdk::keys::Signature;
 use outvote_sdk::protocol::Domain;
 use outvote_sdk::{Digest, PublicKey};
@@ -65,7 +67,7 @@ impl Marks {
     /// Loads the saved marks, and starts the tasks, which end when the node stops.
     pub(crate) fn start(handle: &NodeHandle, forwarded: mpsc::Receiver<Vec<u8>>) -> Arc<Self> {
         let cluster = handle.committee().committee.cluster_id();
-        let path = handle.home().join(ReplicaFile::ReadMarks);
+        let path = READ_MARKS.path(handle.home());
         let marks = Arc::new(Self {
             handle: handle.clone(),
             cluster,
@@ -122,7 +124,7 @@ impl Marks {
         if !self.lock().0.is_new(&mark) {
             return Ok(());
         }
-        let lookup = self.handle.read_state(move |state| {
+        let lookup = read_state(&self.handle, move |state| {
             let group = group_of(&mark.user, state).filter(|_| is_by_device(&mark, state));
             let group = group.ok_or(Refusal::NotADevice)?;
             if !is_by_reader(&mark, state) {
@@ -160,7 +162,7 @@ impl Marks {
     /// U32: returns the signed marks that the user of this device may see in a room, or that
     /// user's own marks in all rooms.
     pub(crate) async fn shown_to(&self, device: PublicKey, room: Option<&str>) -> Option<Vec<Vec<u8>>> {
-        let caller = self.handle.read_state(move |state| {
+        let caller = read_state(&self.handle, move |state| {
             let user = user_of(&device, state)?;
             Some((user, group_of(&user, state)?))
         });
@@ -173,7 +175,7 @@ impl Marks {
         // The lookups below run between blocks, so their number must be small.
         records.truncate(LISTED_MAX);
         let room = room.map(str::to_owned);
-        let listing = self.handle.read_state(move |state| {
+        let listing = read_state(&self.handle, move |state| {
             let sees_others = room.is_some_and(|room| shares_in(&user, &room, state));
             let is_shown = |mark: &Mark| {
                 (mark.user == user || (sees_others && shares_in(&mark.user, &mark.room, state)))

@@ -1,7 +1,7 @@
 //! The reasons why a push fails, and each device's last failure.
 
 use super::schedule::Outcome;
-use outvote_node::status::{PushFailure, PushStatus};
+use super::status::{PushFailure, PushStatus};
 use outvote_sdk::{Digest, PublicKey};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -148,17 +148,8 @@ impl Failures {
         let mut groups = Vec::from_iter(groups);
         groups.sort_by_key(|(_, (_, devices))| std::cmp::Reverse(*devices));
         let failures = groups.into_iter().take(REPORTED_MAX).map(|((host, code), (failure, devices))| {
-            let mut entry = PushFailure::default();
-            entry.host = host.into();
-            entry.code = code.into();
-            entry.message = failure.to_string();
-            entry.devices = devices;
-            entry
+            PushFailure { code: code.into(), devices, host: host.into(), message: failure.to_string() }
         });
-        let mut status = PushStatus::default();
-        status.sent = self.sent;
-        status.acknowledgements = self.acknowledgements;
-        status.failures = failures.collect();
-        status
+        PushStatus { acknowledgements: self.acknowledgements, failures: failures.collect(), sent: self.sent }
     }
 }

@@ -6,9 +6,12 @@
 //! request. `notifier` connects all of them to the node. The exports exist only for tests.
 //!
 //! The sender reads subscriptions directly from the state, because one faulty access check in a
-//! query would publish their keys. `NodeHandle::read_state` is hidden, because it blocks execution.
+//! query would publish their keys.
 //! The sender uses no pooled HTTP client, because it must check each address itself, and pushes are
 //! rare.
+
+mod config;
+mod status;
 
 mod backlog;
 mod failures;
@@ -25,13 +28,14 @@ mod notifier;
 
 pub use crate::http::routes_with_push as routes;
 pub use backlog::{Backlog, NewMessage};
+pub use config::PushConfig;
 pub use failures::{Failure, Failures};
 pub use network::{Network, Stream, SystemNetwork};
 pub(crate) use notifier::{Notifier, SeenError};
-pub use outvote_node::PushConfig;
 pub use schedule::{Outcome, Schedule, rank};
 pub use seen::{Admission, Seen, SeenLimit};
 pub use sender::Sender;
+pub use status::{PushFailure, PushStatus};
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -1,13 +1,11 @@
 //! Name resolution and connections, behind a trait so that tests of the address checks cannot
 //! contact anything.
 
-use rustls::ClientConfig;
+use outvote_operator::unstable::web::outgoing::TlsClient;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, lookup_host};
-use tokio::sync::OnceCell;
 
 /// An open connection.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -31,8 +29,7 @@ pub trait Network: Send + Sync {
 /// The operating system's resolver, sockets and root certificates.
 #[derive(Debug, Default)]
 pub struct SystemNetwork {
-    /// Loaded on first use, because most replicas in tests and demos never send a push.
-    tls: OnceCell<Arc<ClientConfig>>,
+    tls: TlsClient,
 }
 
 impl Network for SystemNetwork {
@@ -43,12 +40,6 @@ impl Network for SystemNetwork {
     async fn connect(&self, address: SocketAddr, tls_name: Option<&str>) -> io::Result<Box<dyn Stream>> {
         let stream = TcpStream::connect(address).await?;
         let Some(name) = tls_name else { return Ok(Box::new(stream)) };
-        let tls = self.tls.get_or_try_init(load_roots).await?;
-        Ok(Box::new(outvote_https::handshake(Arc::clone(tls), name, stream).await?))
+        Ok(Box::new(self.tls.connect(name, stream).await?))
     }
-}
-
-async fn load_roots() -> io::Result<Arc<ClientConfig>> {
-    let loaded = tokio::task::spawn_blocking(|| outvote_https::trusting(None).ok()).await?;
-    loaded.ok_or_else(|| io::Error::other("the replica has no root certificates: install ca-certificates"))
 }

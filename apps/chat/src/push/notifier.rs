@@ -12,10 +12,14 @@ use super::{
 use crate::applied_operations::{Applied, AppliedOperations};
 use crate::unconfirmed::Hint;
 use crate::wall_clock::wall;
+use outvote::NodeHandle;
+use outvote::replica::{ExecutedBlock, ExecutedBlocks};
+use outvote::unstable::local::{last_executed, read_state};
+use outvote::unstable::messages;
+use outvote::unstable::status::publish_status_part;
 use outvote_chat_core::subscriptions::{devices_of, recipients, subscription, user_of};
 use outvote_chat_core::{ChatAnswer, ChatOperation, PushSubscription, is_withdrawal, withdrawal_index};
-use outvote_node::{ExecutedBlock, ExecutedBlocks, NodeHandle};
-use outvote_sdk::protocol::{Blob, Domain, Sequence};
+use outvote_sdk::protocol::{Domain, Sequence};
 use outvote_sdk::{PublicKey, StateReader};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -93,7 +97,7 @@ impl Notifier {
         });
         let task = Arc::clone(&notifier);
         let blocks = handle.executed();
-        let forwarded = handle.receive_seen();
+        let forwarded = messages::receive_broadcasts(handle);
         tokio::spawn(async move {
             tokio::select! {
                 () = task.follow_blocks(blocks) => {}
@@ -149,7 +153,7 @@ impl Notifier {
                 self.backlog_grew.notified().await;
                 continue;
             }
-            let search = self.handle.read_state(move |state| {
+            let search = read_state(&self.handle, move |state| {
                 let start = Instant::now();
                 let find = |(room, message): (String, NewMessage)| {
                     (message, recipients(&room, message.index, state))
@@ -193,7 +197,7 @@ impl Notifier {
         loop {
             let now = Instant::now();
             if now >= next_report {
-                self.handle.set_push_status(locked(&self.failures).report(now));
+                publish_status_part(&self.handle, &locked(&self.failures).report(now));
                 next_report = now + REPORT_INTERVAL;
             }
             let due: Vec<_> =
@@ -201,9 +205,9 @@ impl Notifier {
             if !due.is_empty() {
                 // Read the subscriptions only now, because a device may have been revoked.
                 let keys = due.clone();
-                let reading = self
-                    .handle
-                    .read_state(move |state| keys.iter().map(|key| subscription(key, state)).collect());
+                let reading = read_state(&self.handle, move |state| {
+                    keys.iter().map(|key| subscription(key, state)).collect()
+                });
                 let found: Vec<_> = reading.await.unwrap_or_else(|| vec![None; due.len()]);
                 for (device, subscription) in due.into_iter().zip(found) {
                     requests.spawn(Arc::clone(self).send(device, subscription));
@@ -258,7 +262,7 @@ impl Notifier {
         while forwarded.recv_many(&mut batch, DEVICES_PER_READ).await > 0 {
             let valid: Vec<Seen> = batch.drain(..).filter_map(|signed| self.verify(&signed)).collect();
             if !valid.is_empty() {
-                let reading = self.handle.read_state(move |state| {
+                let reading = read_state(&self.handle, move |state| {
                     let covered = |seen: Seen| Some((seen, covered_devices(&seen, state)?));
                     valid.into_iter().filter_map(covered).collect::<Vec<_>>()
                 });
@@ -281,7 +285,7 @@ impl Notifier {
         let slot = Arc::clone(&self.http_slots).try_acquire_owned().map_err(|_| SeenError::Busy)?;
         let seen = self.verify(&signed).ok_or(SeenError::BadSignature)?;
         // B1: the slot travels with the read, which stays queued even if the client disconnects.
-        let reading = self.handle.read_state(move |state| {
+        let reading = read_state(&self.handle, move |state| {
             (covered_devices(&seen, state), subscription(&seen.device, state), slot)
         });
         let (devices, subscription, _slot) = reading.await.ok_or(SeenError::Unavailable)?;
@@ -303,11 +307,18 @@ impl Notifier {
             admission == Admission::New && !devices.is_empty()
         };
         if is_news {
-            self.handle.forward_seen(Blob::new(signed).unwrap_or_default());
+            self.forward(signed);
         }
         let failure =
             subscription.as_ref().and_then(|subscription| self.failure_of(&seen.device, subscription));
         Ok(DeviceStatus { is_subscribed: subscription.is_some(), failure })
+    }
+
+    /// Sends an acknowledgement to the other replicas. Losing it causes at worst a redundant
+    /// notification.
+    fn forward(&self, signed: Vec<u8>) {
+        // A verified acknowledgement is short enough.
+        let _ = messages::broadcast(&self.handle, signed);
     }
 
     fn verify(&self, signed: &[u8]) -> Option<Seen> {
@@ -315,7 +326,7 @@ impl Notifier {
     }
 
     fn acknowledge(&self, seen: &Seen, devices: &[PublicKey]) {
-        let highest = Sequence(self.handle.last_executed().borrow().0.saturating_add(SEEN_LEAD_BLOCKS_MAX));
+        let highest = Sequence(last_executed(&self.handle).borrow().0.saturating_add(SEEN_LEAD_BLOCKS_MAX));
         let now = Instant::now();
         let block = self.handle.origin().number_of(seen.block.min(highest));
         for device in devices {

@@ -16,6 +16,7 @@ use axum::body::Body;
 use axum::http::{HeaderMap, Request, StatusCode, header};
 use data_encoding::BASE64URL_NOPAD;
 use outvote_chat_core::PushSubscription;
+use outvote_operator::unstable::web::outgoing;
 use outvote_sdk::protocol::WallTime;
 use outvote_sdk::{Digest, KeyPair};
 use std::collections::BTreeMap;
@@ -87,7 +88,7 @@ impl<N: Network> Sender<N> {
         let _slot = queue.acquire().await.map_err(Failure::unavailable)?;
         let exchange = async {
             let stream = self.connect(&endpoint).await?;
-            outvote_https::exchange(stream, request).await.map_err(Failure::unavailable)
+            outgoing::exchange(stream, request).await.map_err(Failure::unavailable)
         };
         let response = timeout(self.request_timeout, exchange).await;
         let response = response.map_err(|_| Failure::unavailable("the request timed out"))??;

@@ -3,17 +3,20 @@
 use super::store::{Record, Refusal, Store};
 use super::subject::Subject;
 use crate::forwarded::{members, to_each_peer};
+use crate::registration::UNCONFIRMED_REQUESTS;
 use crate::wall_clock::wall;
 use futures_util::FutureExt;
+use outvote::NodeHandle;
+use outvote::replica::{ApiError, ExecutedBlocks};
+use outvote::unstable::local::{last_executed, read_state};
+use outvote::unstable::messages::{Connection, is_reachable};
 use outvote_chat_core::readers::may_read;
 use outvote_chat_core::writers::{account_of, is_writer};
-use outvote_gateway::gateway::Gateway;
-use outvote_node::ReplicaFile;
-use outvote_node::{ApiError, ExecutedBlocks, NodeHandle};
+use outvote_operator::unstable::web::Gateway;
 use outvote_sdk::PublicKey;
 use outvote_sdk::client::untyped::Outcome;
 use outvote_sdk::committee::ReplicaId;
-use outvote_sdk::protocol::{Blob, Request, decode, encode};
+use outvote_sdk::protocol::{Request, decode, encode};
 use outvote_sdk::unstable::requests::is_nested;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -74,10 +77,8 @@ impl Unconfirmed {
         timeout: Option<Duration>,
         forwarded: mpsc::Receiver<Vec<u8>>,
     ) -> Arc<Self> {
-        let store = Store::open(
-            handle.home().join(ReplicaFile::UnconfirmedRequests),
-            handle.committee().committee.cluster_id(),
-        );
+        let store =
+            Store::open(UNCONFIRMED_REQUESTS.path(handle.home()), handle.committee().committee.cluster_id());
         let service = Arc::new(Self {
             gateway: Gateway::new(handle, timeout),
             timeout,
@@ -110,7 +111,7 @@ impl Unconfirmed {
     pub(crate) async fn shown_to(&self, user: PublicKey) -> Option<Vec<Vec<u8>>> {
         let mut rooms = self.store.lock().await.rooms();
         if !rooms.is_empty() {
-            let readable = self.handle().read_state(move |state| {
+            let readable = read_state(self.handle(), move |state| {
                 rooms.retain(|room| may_read(&user, room, state));
                 rooms
             });
@@ -135,7 +136,7 @@ impl Unconfirmed {
         handle.place().ok_or(Refusal::Unavailable)?;
         let subject = Subject::of(&request);
         let room = subject.as_ref().and_then(Subject::audience).map(Arc::<str>::from);
-        let lookup = handle.read_state(move |state| {
+        let lookup = read_state(handle, move |state| {
             let room = room.filter(|room| is_writer(&device, room, wall(), state));
             (account_of(&device, state), room.map(|room| Hint { room, message: None }))
         });
@@ -227,14 +228,14 @@ impl Unconfirmed {
     /// Sends all stored requests, and then each new one, until `pause` has passed. A change of the
     /// store shortens the pause. Returns the pause that applied, or `None` if the connection fails.
     async fn run_connection(&self, peer: ReplicaId, mut pause: Duration) -> Option<Duration> {
-        let mut connection = self.handle().forward_to(peer).await?;
+        let mut connection = Connection::open(self.handle(), peer).await?;
         let mut changes = self.count.subscribe();
         let mut order = 0;
         let mut end = Instant::now() + pause;
         loop {
             let records = self.store.lock().await.since(order);
             for record in records {
-                connection.send(Blob::new(encode(&record.request))?).await?;
+                connection.send(encode(&record.request)).await.ok()?;
                 order = record.order.saturating_add(1);
             }
             tokio::select! {
@@ -280,7 +281,7 @@ impl Unconfirmed {
                 continue;
             }
             let gateway = gateway.get_or_insert_with(|| Gateway::new(self.handle(), self.timeout));
-            let block = *self.handle().last_executed().borrow();
+            let block = *last_executed(self.handle()).borrow();
             let finished = gateway.submit(record.request.clone()).await;
             if finished.is_ok_and(|(_, finished)| !matches!(finished.outcome, Outcome::Pending)) {
                 // A replica that has left the committee executes no more blocks.
@@ -294,7 +295,7 @@ impl Unconfirmed {
             }
             if !self.reaches_quorum() {
                 lacked_quorum_at = Instant::now();
-            } else if *self.handle().last_executed().borrow() > block || lacked_quorum_at.elapsed() > PATIENCE
+            } else if *last_executed(self.handle()).borrow() > block || lacked_quorum_at.elapsed() > PATIENCE
             {
                 return false;
             }
@@ -304,7 +305,7 @@ impl Unconfirmed {
     }
 
     fn reaches_quorum(&self) -> bool {
-        let reached = members(self.handle()).filter(|id| self.handle().reaches(*id)).count();
+        let reached = members(self.handle()).filter(|id| is_reachable(self.handle(), *id)).count();
         self.handle().committee().committee.quorum().is_ok_and(|sizes| reached >= sizes.quorum())
     }
 }

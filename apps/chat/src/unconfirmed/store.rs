@@ -25,7 +25,7 @@ const FILE_BYTES_MAX: u64 = 128 << 10;
 #[derive(Debug)]
 pub(crate) enum Refusal {
     /// It has an invalid signature, or does not have exactly one operation.
-    Invalid(outvote_node::ApiError),
+    Invalid(outvote::replica::ApiError),
     NotADevice,
     /// Its nonce is used, belongs to another stored request, or would leave a gap.
     WrongNonce,

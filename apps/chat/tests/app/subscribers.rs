@@ -3,7 +3,7 @@
 // No part of the crate's face, and it knows nothing of the rest of it.
 use crate::cluster::{Cluster, Person};
 use outvote_chat::{Access, ChatOperation};
-use outvote_gateway::listener_slots::{LISTENERS_MAX, ListenerSlots};
+use outvote_operator::unstable::web::listener_slots::{LISTENERS_MAX, ListenerSlots};
 use outvote_testkit::until_async;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;

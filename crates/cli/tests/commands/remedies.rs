@@ -59,8 +59,10 @@ fn every_command_gives_the_same_working_remedy_when_the_only_replica_has_lost_it
     replica.stop();
     for path in files_in(&home) {
         let name = path.strip_prefix(&home).unwrap().to_string_lossy().replace('\\', "/");
+        let mut of_chat = outvote_chat::REPLICA_FILES.iter().map(|file| file.path(&home));
         assert!(
-            ReplicaFile::covering(&name).is_some_and(|file| file.path().contains(['/', '.'])),
+            of_chat.any(|own| path.to_string_lossy().starts_with(&*own.to_string_lossy()))
+                || ReplicaFile::covering(&name).is_some_and(|file| file.path().contains(['/', '.'])),
             "{name} is not listed"
         );
     }

@@ -32,8 +32,8 @@ pub const MAX_STREAM_PAGE: usize = 65_536;
 /// The block stream's flow control window: the maximum number of blocks that a replica sends beyond
 /// the last [`ToReplica::More`], or beyond the start of the stream.
 pub const FOLLOW_WINDOW_BLOCKS: u64 = 64;
-/// Maximum size of [`ToReplica::Seen`] in bytes.
-pub const MAX_SEEN_BYTES: usize = 128;
+/// Maximum size of [`ToReplica::Broadcast`] in bytes.
+pub const MAX_BROADCAST_BYTES: usize = 128;
 /// Maximum size of [`ToReplica::Forwarded`] in bytes, which is enough for a request with one
 /// operation.
 pub const MAX_FORWARDED_BYTES: usize = MAX_OPERATION_BYTES + 1024;
@@ -159,9 +159,9 @@ pub enum ToReplica {
     Apply(alloc::boxed::Box<JoinRequest>),
     /// Uploads or downloads part of a blob. The response is [`ToClient::Blob`].
     Blob(alloc::boxed::Box<BlobRequest>),
-    /// A device's acknowledgement of push notifications, forwarded by the replica that received it.
+    /// A short message that the application on another replica has sent to all members.
     /// The application decodes and authenticates it. It is not ordered, and there is no response.
-    Seen(Blob<MAX_SEEN_BYTES>),
+    Broadcast(Blob<MAX_BROADCAST_BYTES>),
     /// R15: proves a key for the rest of this connection. There is no response.
     Introduce {
         /// The client's key.

@@ -8,7 +8,7 @@ use crate::log_filter;
 use crate::overlay::check_section;
 use clap::{Args, Subcommand};
 use outvote::NodeDir;
-use outvote_node::{OPTIONAL_SECTIONS, Settings};
+use outvote_node::{Settings, optional_sections};
 use outvote_session::PARAMETERS;
 use outvote_util::shell::shell_word;
 use serde::Serialize;
@@ -131,7 +131,7 @@ impl Explain {
         let text = Settings::commented(address(4100), address(4000));
         let settings: Vec<Explanation> = explained(&text)
             .into_iter()
-            .chain(OPTIONAL_SECTIONS.iter().flat_map(|(section, keys)| optional(section, keys)))
+            .chain(optional_sections().into_iter().flat_map(|(section, keys)| optional(section, keys)))
             .chain(agreed())
             .collect();
         let wanted: Vec<&Explanation> = settings

@@ -12,6 +12,7 @@ use outvote::committee::ReplicaId;
 use outvote::{Client, CommitteeFile, Digest};
 use outvote_node::Status;
 use outvote_node::clocks::{ClockComparison, ClockReading, compare};
+use outvote_node::extension::status_notes;
 use outvote_node::status::{ReplicaStatus, Standing};
 use outvote_transport::Connector;
 use outvote_transport::overlay::key_in_address;
@@ -203,7 +204,7 @@ fn replica_entry(file: &CommitteeFile, response: Option<&StatusResponse>, id: Re
         is_counting_blobs: response.is_counting_blobs(),
         disk: status.disk.unwrap_or_default(),
         used_up_budgets: status.used_up_budgets.clone(),
-        push: status.push.clone().unwrap_or_default(),
+        notes: status_notes(status),
         execution: status.execution.clone().unwrap_or_default(),
         forgeries: status.forgeries.clone(),
         is_forgetting_late: status.forget_by_us.is_some_and(|due_us| due_us < status.now_us),

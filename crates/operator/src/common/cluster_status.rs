@@ -5,9 +5,10 @@ use crate::common::evidence_report::VerifiedProof;
 use crate::membership::replica_label;
 use outvote::client::VersionMismatch;
 use outvote::health::{LogicSummary, Observation, Reach, ReleaseSummary, Survey, Votes};
+use outvote_node::extension::Note;
 use outvote_node::status::{
-    BlobCounts, ChangeStatus, DiskStatus, ExecutionStatus, Forgery, ForkStatus, LogicStatus, PushStatus,
-    ReplicaStatus, RulesStatus, Standing, UsedUpBudget,
+    BlobCounts, ChangeStatus, DiskStatus, ExecutionStatus, Forgery, ForkStatus, LogicStatus, ReplicaStatus,
+    RulesStatus, Standing, UsedUpBudget,
 };
 use outvote_node::{CommandName, CommandStage};
 use outvote_types::{Mode, PublicKey};
@@ -135,7 +136,8 @@ pub struct MemberStatus {
     pub is_counting_blobs: bool,
     pub disk: DiskStatus,
     pub used_up_budgets: Vec<UsedUpBudget>,
-    pub push: PushStatus,
+    /// The problems that the application reports, each with the name of its part of the status.
+    pub notes: Vec<(&'static str, Note)>,
     pub execution: ExecutionStatus,
     pub forgeries: Vec<Forgery>,
     /// The age by which the replica erases its history, or 0 if it never does.

@@ -2,12 +2,13 @@
 
 use outvote_node::Status;
 use outvote_node::clocks::ClockReading;
+use outvote_node::extension::status_part_names;
 use outvote_node::status::ReplicaStatus;
 use outvote_text::escape;
 use serde_json::{Map, Value};
 
 /// The parts of a status that concern only the replica that sent it.
-const SERVICES: [&str; 7] = ["blobs", "push", "execution", "disk", "rules", "logic", "forget_after_seconds"];
+const SERVICES: [&str; 6] = ["blobs", "execution", "disk", "rules", "logic", "forget_after_seconds"];
 
 #[derive(Clone, Debug)]
 pub(super) struct StatusResponse {
@@ -48,9 +49,8 @@ impl StatusResponse {
                 *text = escape(text).into_owned();
             }
         }
-        fields.extend(
-            SERVICES.iter().filter_map(|name| Some((name.to_string(), self.json.get(*name)?.clone()))),
-        );
+        let names = SERVICES.into_iter().chain(status_part_names());
+        fields.extend(names.filter_map(|name| Some((name.to_string(), self.json.get(name)?.clone()))));
         fields
     }
 }

@@ -1,5 +1,7 @@
 //! Serves browsers from static files and from the application's own server.
 
+#[cfg(feature = "unstable")]
+mod own_routes;
 mod own_server;
 mod static_files;
 

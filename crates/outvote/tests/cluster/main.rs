@@ -53,5 +53,7 @@ mod tenure;
 mod timers;
 mod transfers;
 mod typed;
+#[cfg(feature = "unstable")]
+mod unstable;
 mod watches;
 mod wire;

@@ -2,7 +2,8 @@
 //!
 //! A row also covers the entries whose paths begin with its own, unless a longer row does.
 //! `data/log` therefore covers `data/log-3`, and a file's row covers its draft. The module that
-//! writes a listed folder, such as the log or the blobs, names the files in it.
+//! writes a listed folder, such as the log or the blobs, names the files in it. An application
+//! registers its own files with the node.
 
 use std::fmt;
 use std::path::Path;
@@ -152,8 +153,6 @@ files! {
     PreviousLinkKey = "keys/previous-link.key", Copied, Returned, Kept, Harmless, NoHistory;
     /// The keys of restores that were unfinished when a backup was made.
     PendingConsensusKeys = "keys/pending-consensus-", Copied, Returned, Kept, StopsStart, NoHistory;
-    /// The token with which scripts read the chat's public rooms.
-    HttpToken = "keys/http.token", Copied, Returned, Kept, StopsFeature, NoHistory;
     /// The accounts and certificates from ACME authorities.
     HttpsFolder = "keys/https", Copied, Returned, Kept, StopsFeature, NoHistory;
 
@@ -279,10 +278,6 @@ files! {
     Clock = "data/clock.json", Omitted, Dropped, Kept, Harmless, NoHistory;
     /// The operator's confirmation of a jump of the clock.
     AcceptClock = "data/accept-clock", Omitted, Dropped, Kept, Harmless, NoHistory;
-    /// The chat's waiting requests. They are signed for one cluster, and their senders have them.
-    UnconfirmedRequests = "data/unconfirmed", Omitted, Dropped, Retired, StopsFeature, ByWriter;
-    /// The chat's read marks. They are signed for one cluster, and the other replicas have them.
-    ReadMarks = "data/read-marks", Omitted, Dropped, Retired, Harmless, NoHistory;
 
     /// A peer's unconfirmed commands. A restored copy could send one of them a second time.
     Outbox = "data/outbox", Omitted, Dropped, Kept, StopsFeature, ByWriter;

@@ -55,12 +55,12 @@ fn described() -> Route {
 }
 
 /// Describes the GET route. `query_doc` describes the application's queries.
-pub fn about(query_doc: &'static str) -> Route {
+pub(crate) fn about(query_doc: &'static str) -> Route {
     described().required_query("question", query_doc, schema::query()).query("from", FROM, up_to(u64::MAX))
 }
 
 /// Describes the POST route.
-pub fn about_long() -> Route {
+pub(crate) fn about_long() -> Route {
     let mut body: Value = object(&[("question", schema::query()), ("from", maybe(up_to(u64::MAX)))]);
     body["required"] = json!(["question"]);
     described().body(body)
@@ -69,7 +69,7 @@ pub fn about_long() -> Route {
 /// The request's parameters: the encoded query, and the oldest block at which it may be answered.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct AnswersQuery {
+pub(crate) struct AnswersQuery {
     question: String,
     from: Option<u64>,
 }
@@ -86,7 +86,7 @@ impl AnswersQuery {
 }
 
 /// `GET /api/v1/answers?question=HEX&from=N`
-pub async fn answer(
+pub(crate) async fn answer(
     State(answers): State<Answers>,
     QueryString(query): QueryString<AnswersQuery>,
 ) -> Result<Response, ApiError> {
@@ -100,7 +100,7 @@ pub async fn answer(
 }
 
 /// `POST /api/v1/answers`, for a query that is too long for a URL.
-pub async fn answer_long(
+pub(crate) async fn answer_long(
     state: State<Answers>,
     Json(query): Json<AnswersQuery>,
 ) -> Result<Response, ApiError> {
@@ -113,7 +113,7 @@ pub(crate) fn too_late() -> ApiError {
 }
 
 /// Builds a response from already serialised JSON, which many callers can share.
-pub fn json_response(json: Bytes) -> Response {
+pub(crate) fn json_response(json: Bytes) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], json).into_response()
 }
 
@@ -163,7 +163,7 @@ struct Slots {
 
 /// Collects signed responses from the replicas, and caches them.
 #[derive(Clone)]
-pub struct Answers {
+pub(crate) struct Answers {
     handle: NodeHandle,
     gateway: Gateway,
     slots: Arc<Mutex<Slots>>,
@@ -172,7 +172,7 @@ pub struct Answers {
 
 impl Answers {
     /// Creates an empty cache.
-    pub fn new(handle: &NodeHandle, gateway: &Gateway) -> Self {
+    pub(crate) fn new(handle: &NodeHandle, gateway: &Gateway) -> Self {
         let places = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
         Self { handle: handle.clone(), gateway: gateway.clone(), slots: Arc::default(), places }
     }

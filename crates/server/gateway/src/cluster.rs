@@ -9,7 +9,7 @@ use outvote_types::{Digest, Domain, Kind, Member, Quorum, encode};
 use serde_json::{Value, json};
 
 /// Describes the route.
-pub fn about() -> Route {
+pub(crate) fn about() -> Route {
     let member = object(&[
         ("id", count()),
         ("name", maybe(text())),
@@ -51,7 +51,7 @@ pub fn about() -> Route {
 }
 
 /// `GET /api/v1/cluster`
-pub async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
+pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
     // Retry until all three values are from the same epoch, in case a membership change is taking
     // effect.
     let (file, lineage, me) = loop {
@@ -140,7 +140,7 @@ fn domain_hex(domain: &Domain) -> String {
 }
 
 /// [`public_url`] for a running replica, according to its configuration file.
-pub fn own_public_url(handle: &NodeHandle) -> Option<String> {
+fn own_public_url(handle: &NodeHandle) -> Option<String> {
     let network = Settings::load(&NodeDir::new(handle.home()).config()).ok()?.network;
     public_url(&network, handle.committee().address(handle.me())?)
 }

@@ -227,7 +227,7 @@ impl Gateway {
 }
 
 /// Returns true if all signatures are valid. Other tasks can run between chunks of them.
-pub async fn are_valid(verifier: &tokio::sync::Mutex<impl Verify>, checks: &[Check]) -> bool {
+async fn are_valid(verifier: &tokio::sync::Mutex<impl Verify>, checks: &[Check]) -> bool {
     // B3: stop at the first chunk that contains an invalid signature.
     for chunk in checks.chunks(CHECKED_AT_ONCE) {
         // Yield explicitly, because acquiring an uncontended lock does not let other tasks run.
@@ -367,6 +367,8 @@ impl Drop for PendingGuard {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use outvote_crypto::{Ed25519, KeyPair};
+    use std::cell::Cell;
 
     #[test]
     fn a_deleted_key_is_expected_but_a_damaged_one_is_reported() {
@@ -376,5 +378,34 @@ mod tests {
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
         std::fs::write(file, "not a key").unwrap();
         assert!(consensus_key(home.path()).is_err_and(|error| error.code() == "unavailable"));
+    }
+
+    /// A real verifier that counts the signatures it is given.
+    #[derive(Default)]
+    struct CountingVerifier(Verifier, Cell<usize>);
+
+    impl Verify for CountingVerifier {
+        fn verify(&self, checks: &[Check]) -> Vec<bool> {
+            self.1.set(self.1.get() + checks.len());
+            self.0.verify(checks)
+        }
+        fn is_usable_key(&self, key: &PublicKey) -> bool {
+            self.0.is_usable_key(key)
+        }
+    }
+
+    // B3: the threads that check signatures also serve all other HTTP requests.
+    #[tokio::test]
+    async fn signature_checking_stops_at_the_first_bad_signature() {
+        let signer = Ed25519::new(KeyPair::generate().unwrap());
+        let signature = signer.sign(&[1; 65]);
+        for (bad, expected) in [(0, CHECKED_AT_ONCE), (199, 200)] {
+            let bytes = |index| [u8::from(index != bad); 65];
+            let check = |index| Check { key: signer.public_key(), bytes: bytes(index), signature };
+            let checks: Vec<Check> = (0..200).map(check).collect();
+            let verifier = tokio::sync::Mutex::new(CountingVerifier::default());
+            assert!(!are_valid(&verifier, &checks).await);
+            assert_eq!(verifier.into_inner().1.get(), expected);
+        }
     }
 }

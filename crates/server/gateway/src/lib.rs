@@ -1,7 +1,8 @@
 //! The HTTP routes with which a replica acts as an untrusted gateway for browsers: it forwards
 //! their signed requests and queries, and returns what the replicas signed.
 //!
-//! This crate is internal to Outvote. Use `Program::web_api` in the crate `outvote-operator`.
+//! This crate is internal to Outvote. Use `Program::web_api` or `unstable::web` in the crate
+//! `outvote-operator`.
 #![allow(missing_debug_implementations, reason = "the state of a route is never printed")]
 #![allow(clippy::missing_errors_doc, reason = "every error is an HTTP response that explains itself")]
 #![allow(clippy::must_use_candidate, reason = "the crate is internal")]
@@ -9,21 +10,23 @@
 pub mod error;
 pub mod extract;
 pub mod file_headers;
-pub mod gateway;
 pub mod listener_slots;
-
-pub mod answers;
-pub mod cluster;
-pub mod statements;
 pub mod submission;
 
+mod answers;
 mod batch;
 mod callers;
+mod cluster;
 mod confirm;
 mod files;
+mod gateway;
 mod statement_round;
+mod statements;
 mod watch;
 mod web_api;
 
+pub use answers::with_slot;
 pub use files::static_files;
-pub use web_api::routes;
+pub use gateway::Gateway;
+pub use statements::Statements;
+pub use web_api::{read_routes, routes};

@@ -29,7 +29,7 @@ const SHARED_FOR: Duration = Duration::from_millis(450);
 const IN_FLIGHT_MAX: usize = 128;
 
 /// Describes the route.
-pub fn about() -> Route {
+pub(crate) fn about() -> Route {
     let statement = object(&[("body", hexadecimal()), ("signature", hexadecimal())]);
     let about = "The signed status statement of each replica that responds";
     Route::new(about, object(&[("statements", list(statement))])).query(
@@ -42,12 +42,12 @@ pub fn about() -> Route {
 /// The URL parameters of a request for statements.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct StatementsQuery {
+pub(crate) struct StatementsQuery {
     challenge: Option<String>,
 }
 
 /// `GET /api/v1/statements?challenge=HEX`
-pub async fn statements(
+pub(crate) async fn statements(
     State(statements): State<Statements>,
     QueryString(query): QueryString<StatementsQuery>,
 ) -> Result<Response, ApiError> {

@@ -25,3 +25,19 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .get("/api/v1/cluster", cluster::about(), cluster::cluster)
         .with_state(handle.clone())
 }
+
+/// Builds the routes with which a browser learns the committee and reads what the replicas sign:
+/// `/api/v1/cluster`, `/api/v1/answers` and `/api/v1/statements`. `query_doc` describes the
+/// application's queries in `/openapi.json`.
+///
+/// Anybody can call these routes, so the application must authenticate its queries itself.
+pub fn read_routes(gateway: &Gateway, statements: &Statements, query_doc: &'static str) -> AppRoutes {
+    AppRoutes::new()
+        .get("/api/v1/answers", answers::about(query_doc), answers::answer)
+        .post("/api/v1/answers", answers::about_long(), answers::answer_long)
+        .with_state(answers::Answers::new(gateway.handle(), gateway))
+        .get("/api/v1/statements", statements::about(), statements::statements)
+        .with_state(statements.clone())
+        .get("/api/v1/cluster", cluster::about(), cluster::cluster)
+        .with_state(gateway.handle().clone())
+}

@@ -7,7 +7,7 @@
 //!
 //! ```toml
 //! [https]
-//! host = "chat.example.org"
+//! host = "app.example.org"
 //! accept_acme_terms = true
 //! ```
 //!
@@ -35,6 +35,7 @@ mod listener;
 mod reachability;
 mod resolver;
 mod server;
+mod system_client;
 mod tls_client;
 mod trust;
 mod x509;
@@ -49,6 +50,7 @@ pub use {
     diagnosis::{Check, diagnose},
     http_exchange::exchange,
     server::{Server, check},
+    system_client::TlsClient,
     tls_client::{handshake, trusting},
     x509::Fields,
 };

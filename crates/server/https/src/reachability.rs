@@ -131,7 +131,7 @@ async fn request_status(stream: TlsStream<TcpStream>, url: &str) -> io::Result<(
     let request = Request::get(&url).body(Empty::<Bytes>::new()).map_err(io::Error::other)?;
     let response = within_time(async { exchange(stream, request).await.map_err(io::Error::other) }).await?;
     let status = Status::from_json(String::from_utf8_lossy(response.body())).unwrap_or_default();
-    // A private chat, or a proxy that asks for a password, may hide the report.
+    // A private application, or a proxy that asks for a password, may hide the report.
     if !status.replicas.is_empty() || matches!(response.status().as_u16(), 401 | 403) {
         return Ok(());
     }

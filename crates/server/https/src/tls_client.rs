@@ -1,4 +1,5 @@
-//! Outgoing TLS connections, to an ACME authority, a push service or this replica's own address.
+//! Outgoing TLS connections, to an ACME authority, this replica's own address or a server that the
+//! application calls.
 
 use crate::certificate;
 use crate::error::Error;

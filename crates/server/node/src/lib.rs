@@ -41,13 +41,14 @@ mod start;
 mod sync;
 mod upgrade;
 
+pub mod extension;
 #[doc(hidden)]
 pub mod probes;
 #[doc(hidden)]
 pub mod text_file;
 
 #[doc(hidden)]
-pub use config::{OPTIONAL_SECTIONS, config_section, public_url};
+pub use config::{config_section, optional_sections, public_url};
 #[doc(hidden)]
 #[cfg(feature = "http")]
 pub use http::{
@@ -70,7 +71,7 @@ pub use recovery::{
 #[doc(hidden)]
 pub use replica_dir::new_directory;
 #[doc(hidden)]
-pub use serving::{BlockFeed, DemoHandle, FeedBlock, FeedFailure, approve_rules, joining};
+pub use serving::{BlockFeed, DemoHandle, FeedBlock, FeedFailure, joining};
 #[doc(hidden)]
 pub use upgrade::shapes;
 
@@ -89,7 +90,7 @@ pub use process::NodeError;
 pub use process::status::{self, Status};
 pub use recovery::{SeedError, StoppedReplica, before_seeding, seed_directories};
 pub use replica_dir::{NodeDir, NodeKeys, load_committee};
-pub use serving::{Attestation, BlobConfig, PushConfig, Subject};
+pub use serving::BlobConfig;
 pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};
 pub use start::{Listeners, Node, RunningNode};
 

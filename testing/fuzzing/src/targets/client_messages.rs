@@ -31,7 +31,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let to_replica = client_samples::to_replica().into_iter().map(|message| {
         let addition = match message {
             ToReplica::Apply(_) => 1,
-            ToReplica::Blob(_) | ToReplica::Seen(_) => 2,
+            ToReplica::Blob(_) | ToReplica::Broadcast(_) => 2,
             ToReplica::Introduce { .. } | ToReplica::WatchQuery { .. } | ToReplica::UnwatchQuery { .. } => 3,
             ToReplica::Forwarded(_) => 4,
             ToReplica::RouteMessage(_) => 5,

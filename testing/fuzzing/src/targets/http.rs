@@ -3,6 +3,7 @@
 
 use crate::samples;
 use outvote_chat::Chat;
+use outvote_chat::push::{self, PushConfig};
 use outvote_ledger::{Executor, ExecutorConfig, MemoryBackend};
 use outvote_node::probes::HttpSide;
 use outvote_session::CommitteeFile;
@@ -26,7 +27,8 @@ fn harness() -> Option<Harness> {
     let file = CommitteeFile::parse(include_str!("../../../vectors/receipt-example-committee.toml")).ok()?;
     let config = ExecutorConfig::new(&samples::committee());
     let executor = Executor::open(Box::new(MemoryBackend::new()), Box::new(Chat), config).ok()?;
-    let side = runtime.block_on(async { HttpSide::new(file, executor, outvote_chat::routes) });
+    let routes = |handle: &_| push::routes(handle, PushConfig::disabled());
+    let side = runtime.block_on(async { HttpSide::new(file, executor, routes) });
     Some(Harness { runtime, side })
 }
 

@@ -5,7 +5,7 @@ mod people;
 mod rooms;
 
 use super::authorization::ReadAuthorizer;
-use outvote_node::AppRoutes;
+use outvote::AppRoutes;
 
 /// The OpenAPI description of the key parameter with which rules version 1 shows a private room.
 pub(super) const READER: &str =

@@ -1,13 +1,14 @@
 //! Routes that look up a user, or the next nonce of a session.
 
 use crate::http::authorization::{LocalReader, ReadAuthorizer};
-use crate::http::extract::{Segment, key};
 use crate::http::nonce_access::{self, ReadableSession};
 use axum::Json;
 use axum::extract::State;
+use outvote::Route;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{self, count, hexadecimal, object, text};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, IdentityView};
-use outvote_node::schema::{self, count, hexadecimal, object, text};
-use outvote_node::{ApiError, Route};
+use outvote_operator::unstable::web::extract::{Segment, key};
 use serde_json::{Value, json};
 
 /// The OpenAPI description of the `key` path parameter.

@@ -3,11 +3,12 @@
 use super::READER;
 use crate::http::authorization::LocalReader;
 use crate::http::error::unexpected;
-use crate::http::extract::{QueryString, Segment, key, optional_key};
 use axum::Json;
+use outvote::Route;
+use outvote::replica::ApiError;
+use outvote::replica::schema::{self, count, hexadecimal, maybe, object, one_of, text, up_to, whole};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, RoomView};
-use outvote_node::schema::{self, count, hexadecimal, maybe, object, one_of, text, up_to, whole};
-use outvote_node::{ApiError, Route};
+use outvote_operator::unstable::web::extract::{QueryString, Segment, key, optional_key};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

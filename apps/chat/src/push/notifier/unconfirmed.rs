@@ -4,9 +4,10 @@ use super::{Notifier, PAUSE_FACTOR, READ_PAUSE};
 use crate::push::{Seen, locked, rank};
 use crate::unconfirmed::Hint;
 use crate::wall_clock::wall;
+use outvote::unstable::local::{last_executed, read_state};
 use outvote_chat_core::subscriptions::unconfirmed_recipients;
 use outvote_sdk::PublicKey;
-use outvote_sdk::protocol::{Blob, Sequence};
+use outvote_sdk::protocol::Sequence;
 use std::time::{Duration, Instant};
 use tokio::sync::broadcast::{self, error::RecvError};
 use tokio::time::sleep;
@@ -34,7 +35,7 @@ impl Notifier {
         let Some(position) = locked(&self.positions).on_stored(message.name, self.last_block()) else {
             return;
         };
-        let search = self.handle.read_state(move |state| {
+        let search = read_state(&self.handle, move |state| {
             let start = Instant::now();
             (unconfirmed_recipients(&room, &message.device, &message.notify, wall(), state), start.elapsed())
         });
@@ -49,7 +50,7 @@ impl Notifier {
     }
 
     fn last_block(&self) -> Sequence {
-        self.handle.origin().number_of(*self.handle.last_executed().borrow())
+        self.handle.origin().number_of(*last_executed(&self.handle).borrow())
     }
 
     /// Applies an acknowledgement that names an unconfirmed message. Returns true if it is news.
@@ -88,7 +89,7 @@ impl Notifier {
                 if kept.is_empty() {
                     break;
                 }
-                kept.into_iter().filter_map(Blob::new).for_each(|signed| self.handle.forward_seen(signed));
+                kept.into_iter().for_each(|signed| self.forward(signed));
             }
         }
     }

@@ -5,6 +5,7 @@ mod fixture;
 mod replicas;
 mod schedule;
 mod sender;
+mod settings;
 mod unconfirmed;
 
 pub(crate) use fixture::seen_body;

@@ -1,4 +1,4 @@
-//! Checks the services that a replica provides besides voting: storage and push notifications.
+//! Checks the services that a replica provides besides voting: storage, and the application's own.
 
 use super::Finding;
 use crate::blob_status;
@@ -7,8 +7,8 @@ use crate::disk_status;
 use outvote_node::status::DiskStatus;
 use outvote_text::escape;
 
-/// The number of push failures that an honest replica reports at most.
-const PUSH_FAILURES_MAX: usize = 32;
+/// The number of the application's notes that are shown for one replica.
+const NOTES_MAX: usize = 32;
 /// The length, in characters, at which a replica's text is cut off.
 const TEXT_CHARS_MAX: usize = 400;
 
@@ -38,17 +38,10 @@ pub(super) fn examine(report: &ClusterStatus, findings: &mut Vec<Finding>) {
                        when fewer replicas than a quorum can store them";
             Finding::fail(subject("blobs"), message, fix)
         }));
-        // Any user can cause a failure with a bad subscription, so these never fail the check.
-        findings.extend(replica.push.failures.iter().take(PUSH_FAILURES_MAX).map(|failure| {
-            let host = Some(text(&failure.host)).filter(|host| !host.is_empty());
-            let message = format!(
-                "notifications through {} fail for {} device(s) ({})",
-                host.as_deref().unwrap_or("an unlisted push service"),
-                failure.devices,
-                text(&failure.code)
-            );
-            Finding::note(subject("push"), message, text(&failure.message))
-        }));
+        // A liar, or a user's bad input, can cause a note, so these never fail the check.
+        for (part, note) in replica.notes.iter().take(NOTES_MAX) {
+            findings.push(Finding::note(subject(*part), text(&note.message), text(&note.remedy)));
+        }
     }
 }
 
@@ -61,4 +54,23 @@ pub(super) fn lack_of_space(subject: String, disk: DiskStatus) -> Option<Finding
 /// Makes a replica's text safe to print on one line.
 fn text(value: &str) -> String {
     escape(&value.chars().take(TEXT_CHARS_MAX).collect::<String>()).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::common::cluster_status::MemberStatus;
+    use outvote_node::extension::Note;
+
+    #[test]
+    fn the_applications_notes_are_limited_and_escaped_and_never_fail() {
+        let note = Note { message: "stale\nFAIL  replica 1".into(), remedy: "x".repeat(1000) };
+        let replicas = vec![MemberStatus { notes: vec![("prices", note); 100], ..MemberStatus::default() }];
+        let mut findings = Vec::new();
+        examine(&ClusterStatus { replicas, ..ClusterStatus::default() }, &mut findings);
+        findings.retain(|finding| finding.subject == "replica 0: prices");
+        assert_eq!(findings.len(), NOTES_MAX);
+        assert!(findings[0].ok && !findings[0].message.contains('\n'), "{:?}", findings[0]);
+        assert_eq!(findings[0].fix.len(), TEXT_CHARS_MAX);
+    }
 }

@@ -4,8 +4,7 @@
 use super::keys::explain;
 use super::overlay::OverlayConfig;
 use super::settings::Settings;
-use crate::process::NodeError;
-use crate::serving::PushConfig;
+use crate::process::{NodeError, registered_sections};
 use std::collections::BTreeMap;
 use toml::{Table, Value};
 
@@ -48,7 +47,9 @@ pub(crate) fn overridden(
     let mut table: Table = toml::from_str(text).unwrap_or_default();
     let mut defaults = Settings::default().values();
     defaults.extend(Value::try_from(OverlayConfig::default()).map(|section| ("overlay".into(), section)));
-    defaults.extend(Value::try_from(PushConfig::default()).map(|section| ("push".into(), section)));
+    for (name, section) in registered_sections() {
+        defaults.insert(name.into(), Value::Table(section.defaults));
+    }
     // Sort the variables, so that the same error is reported first on every run.
     let mut wanted: Vec<(String, String)> = wanted.collect::<BTreeMap<_, _>>().into_iter().collect();
     // The `[https]` section is invalid without its host.
@@ -64,8 +65,8 @@ pub(crate) fn overridden(
         entry.insert(key.to_string(), value_of(&value, default.is_some_and(Value::is_array)));
         let refused = |message| NodeError::Environment { variable: name.clone(), message };
         // Validate after each variable, so that the error names the invalid one.
-        config =
-            table.clone().try_into().map_err(|error: toml::de::Error| refused(explain(error.message())))?;
+        let text = toml::to_string(&table).map_err(|error| refused(error.to_string()))?;
+        config = Settings::unchecked(&text).map_err(|error| refused(explain(error.message())))?;
         // The HTTPS keys depend on each other, so they are checked after the last of them.
         if !name.starts_with(HTTPS_PREFIX) || last_https.as_ref() == Some(&name) {
             config.check().map_err(refused)?;

@@ -159,7 +159,7 @@ impl FromStr for HttpsHost {
         let text = text.strip_prefix("https://").unwrap_or(text);
         let text = text.strip_suffix('/').unwrap_or(text);
         if text.contains('/') {
-            return Err("give only a host and an optional port, such as chat.example.org, without \
+            return Err("give only a host and an optional port, such as app.example.org, without \
                         http:// or a path"
                 .into());
         }
@@ -197,7 +197,7 @@ fn dns_name(host: &str) -> Result<String, String> {
         return Ok(name);
     }
     Err(format!(
-        "{host:?} is neither a DNS name nor an IP address. Give a name such as chat.example.org, and write \
+        "{host:?} is neither a DNS name nor an IP address. Give a name such as app.example.org, and write \
          international names in Punycode (xn--)"
     ))
 }

@@ -6,8 +6,10 @@ use super::disk::DISK_KEYS;
 use super::limits::LIMIT_KEYS;
 use super::overlay::OVERLAY_KEYS;
 use super::recovery::RECOVERY_KEYS;
-use crate::serving::{BLOB_KEYS, PUSH_KEYS};
+use crate::process::registered_sections;
+use crate::serving::BLOB_KEYS;
 use outvote_session::PARAMETERS;
+use std::collections::BTreeMap;
 use toml::Table;
 
 /// The maximum edit distance at which a known key is suggested for a misspelt one.
@@ -101,17 +103,22 @@ const HTTPS_KEYS: &[(&str, &str)] = &[
     ("acme_root", "A PEM file with the root certificates of acme_directory. Defaults to the system's roots."),
 ];
 
-/// The keys that the generated file does not contain, by section, with their descriptions.
-pub const OPTIONAL_SECTIONS: &[(&str, &[(&str, &str)])] = &[
-    ("backup", BACKUP_KEYS),
-    ("blobs", BLOB_KEYS),
-    ("disk", DISK_KEYS),
-    ("https", HTTPS_KEYS),
-    ("limits", LIMIT_KEYS),
-    ("overlay", OVERLAY_KEYS),
-    ("push", PUSH_KEYS),
-    ("recovery", RECOVERY_KEYS),
-];
+/// Returns the keys that the generated file does not contain, by section, with their descriptions.
+/// The application's sections are among them.
+#[must_use]
+pub fn optional_sections() -> BTreeMap<&'static str, &'static [(&'static str, &'static str)]> {
+    let mut sections = BTreeMap::from([
+        ("backup", BACKUP_KEYS),
+        ("blobs", BLOB_KEYS),
+        ("disk", DISK_KEYS),
+        ("https", HTTPS_KEYS),
+        ("limits", LIMIT_KEYS),
+        ("overlay", OVERLAY_KEYS),
+        ("recovery", RECOVERY_KEYS),
+    ]);
+    sections.extend(registered_sections().into_iter().map(|(name, section)| (name, section.keys)));
+    sections
+}
 
 /// Renders `values`, which has one table per section, as a `config.toml` with comments.
 pub(crate) fn commented(values: &Table) -> String {
@@ -144,11 +151,15 @@ pub(crate) fn explain(message: &str) -> String {
     else {
         return message
             .replace("address syntax", "address: write IP:PORT, such as 0.0.0.0:4100")
-            .replace("expected a sequence", "expected a list, such as [\"chat.example.org\"]");
+            .replace("expected a sequence", "expected a list, such as [\"app.example.org\"]");
     };
     // After the unknown name, serde quotes the names that are allowed in this place.
-    let allowed = message.split('`').skip(3).step_by(2);
-    let nearest = allowed.map(|name| (strsim::levenshtein(unknown, name), name)).min();
+    let mut allowed: Vec<&str> = message.split('`').skip(3).step_by(2).collect();
+    // Only the top level allows `network`, and serde does not know the application's sections.
+    if allowed.contains(&"network") {
+        allowed.append(&mut registered_sections().into_keys().collect());
+    }
+    let nearest = allowed.into_iter().map(|name| (strsim::levenshtein(unknown, name), name)).min();
     let advice = match (nearest, misplaced(unknown)) {
         (Some((1, name)), _) | (Some((2..=TYPOS_MAX, name)), None) => format!("did you mean `{name}`?"),
         (_, Some(advice)) => advice,
@@ -160,8 +171,8 @@ pub(crate) fn explain(message: &str) -> String {
 /// Says where `name` belongs, if it is a section or a key of another section.
 fn misplaced(name: &str) -> Option<String> {
     let mut all: Vec<(&str, &str)> = KEYS.iter().map(|(section, key, _)| (*section, *key)).collect();
-    for (section, keys) in OPTIONAL_SECTIONS {
-        all.extend(keys.iter().map(|(key, _)| (*section, *key)));
+    for (section, keys) in optional_sections() {
+        all.extend(keys.iter().map(|(key, _)| (section, *key)));
     }
     if let Some((_, key)) = all.iter().find(|(section, _)| *section == name) {
         return Some(format!(

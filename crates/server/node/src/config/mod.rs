@@ -17,7 +17,7 @@ mod settings;
 pub use backup::{BACKUP_KEYS, BackupConfig, Options};
 pub use disk::DiskConfig;
 pub use https::{HttpsConfig, HttpsHost};
-pub use keys::OPTIONAL_SECTIONS;
+pub use keys::optional_sections;
 pub use limits::{ForgetAfter, LimitSettings};
 pub use overlay::OverlayConfig;
 pub use public_url::public_url;

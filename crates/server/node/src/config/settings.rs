@@ -10,13 +10,14 @@ use super::limits::LimitSettings;
 use super::overlay::OverlayConfig;
 use super::recovery::RecoveryConfig;
 use super::sections::{BatchConfig, LogConfig, Network, Timeouts};
-use crate::process::NodeError;
-use crate::serving::{BlobConfig, PushConfig};
+use crate::process::{AppSections, NodeError};
+use crate::serving::BlobConfig;
 use crate::text_file::read_of_home;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 use std::path::Path;
 use toml::Table;
+use toml::de::{DeTable, Deserializer};
 
 /// All of a replica's local settings, with one field for each section of `config/config.toml`. None
 /// of them can compromise the safety of consensus.
@@ -50,9 +51,9 @@ pub struct Settings {
     /// NAT traversal, which the operator commands start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overlay: Option<OverlayConfig>,
-    /// The chat's push notifications. `None` stands for the defaults.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub push: Option<PushConfig>,
+    /// The sections that the application has registered, which [`Self::unchecked`] reads.
+    #[serde(flatten, skip_deserializing)]
+    pub(crate) app_sections: AppSections,
     /// How the replica helps other members after a failure.
     pub recovery: RecoveryConfig,
 }
@@ -92,13 +93,20 @@ impl Settings {
     /// # Errors
     /// See [`Self::load`].
     pub fn parse(text: &str, path: &Path) -> Result<Self, NodeError> {
-        let settings: Self = toml::from_str(text).map_err(|error| {
+        let settings = Self::unchecked(text).map_err(|error| {
             let line =
                 error.span().map_or(1, |span| text[..span.start.min(text.len())].matches('\n').count() + 1);
             NodeError::Config { path: path.into(), line, message: explain(error.message()) }
         })?;
         settings.check().map_err(|message| NodeError::Config { path: path.into(), line: 0, message })?;
         Ok(settings.with_https_host())
+    }
+
+    /// Parses a configuration without checking the ranges of its values.
+    pub(super) fn unchecked(text: &str) -> Result<Self, toml::de::Error> {
+        let mut file = DeTable::parse(text)?;
+        let app_sections = AppSections::take_from(file.get_mut())?;
+        Ok(Self { app_sections, ..Self::deserialize(Deserializer::from(file))? })
     }
 
     /// Returns the text of a commented `config.toml` with the given addresses and default values
@@ -155,7 +163,7 @@ impl Settings {
         }
         self.blobs.check()?;
         self.backup.as_ref().map_or(Ok(()), BackupConfig::check)?;
-        self.push.as_ref().map_or(Ok(()), PushConfig::check)?;
+        self.app_sections.check()?;
         self.https.as_ref().map_or(Ok(()), HttpsConfig::check)
     }
 
@@ -185,7 +193,7 @@ mod tests {
     #[test]
     fn all_sections_survive_printing() {
         let text = "log.level = 'verbose'\nbackup.dir = '/b'\nblobs.capacity = '1 KiB'\nhttps.host = 'a.test'\n\
-                    overlay.mdns = true\npush.hosts = []\nrecovery.approve_rejoining = false";
+                    overlay.mdns = true\nrecovery.approve_rejoining = false";
         let settings = parse(text).unwrap();
         assert_eq!(settings.blobs.capacity, 1024);
         assert_eq!(parse(&toml::to_string(&settings).unwrap()).unwrap(), settings);
@@ -212,7 +220,7 @@ mod tests {
             ("[log]\nbackup.dir = '/b'", "write [backup] on a line of its own"),
             ("[log]\ndir = '/b'", "it belongs in the section [backup]"),
             ("listen = ''", "it belongs in the section [network] or [https]"),
-            ("[push]\nhost = []", "did you mean `hosts`?"),
+            ("[https]\nhosts = ''", "did you mean `host`?"),
             ("[backups]", "did you mean `backup`?"),
         ] {
             let error = parse(text).unwrap_err();

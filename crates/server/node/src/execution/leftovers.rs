@@ -1,8 +1,8 @@
 //! C24: deletes the old logs and databases that a repair, a restore or a successor has set aside.
 
 use super::execution_thread::{ExecutionJob, with_ledger};
-use crate::process::Clock;
-use outvote_directory::{Forgetting, ReplicaFile};
+use crate::process::{Clock, entry_in};
+use outvote_directory::{Entry, Forgetting, ReplicaFile};
 use outvote_types::{Sequence, WallTime};
 use outvote_util::os;
 use std::fs::{self, DirEntry};
@@ -50,10 +50,11 @@ pub(super) fn delete(data: &Path, cutoff: WallTime) {
     let is_old =
         |entry: &DirEntry| entry.metadata().and_then(|file| file.modified()).is_ok_and(|at| at <= cutoff);
     let is_directory = |entry: &DirEntry| entry.file_type().is_ok_and(|kind| kind.is_dir());
-    let is_leftover = |file: ReplicaFile| file.entry().forgetting == Forgetting::WhenOld;
+    let is_leftover = |file: Entry| file.forgetting == Forgetting::WhenOld;
     // The rest of a retired directory stays, because it shows that this replica was a member.
-    let has_history = |file: ReplicaFile| file.entry().forgetting != Forgetting::NoHistory;
-    let retired = entries(data, ReplicaFile::DataFolder, |file| file == ReplicaFile::RetiredCluster);
+    let has_history = |file: Entry| file.forgetting != Forgetting::NoHistory;
+    let retired =
+        entries(data, ReplicaFile::DataFolder, |file| file.path == ReplicaFile::RetiredCluster.path());
     let retired = retired.into_iter().filter(is_directory).filter(is_old);
     let history = retired.flat_map(|retired| entries(&retired.path(), ReplicaFile::DataFolder, has_history));
     let successor = ReplicaFile::SuccessorFolder;
@@ -71,14 +72,15 @@ pub(super) fn delete(data: &Path, cutoff: WallTime) {
 }
 
 /// Returns the chosen entries of `directory`, which has the same kinds of files as `folder`.
-fn entries(directory: &Path, folder: ReplicaFile, is_chosen: fn(ReplicaFile) -> bool) -> Vec<DirEntry> {
+fn entries(directory: &Path, folder: ReplicaFile, is_chosen: fn(Entry) -> bool) -> Vec<DirEntry> {
     let all = fs::read_dir(directory).into_iter().flatten().flatten();
-    all.filter(|entry| is_chosen(folder.child(&entry.file_name().to_string_lossy()))).collect()
+    all.filter(|entry| is_chosen(entry_in(folder, &entry.file_name().to_string_lossy()))).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::extension::{AppFile, register_files};
 
     // C24
     #[test]
@@ -95,8 +97,11 @@ mod tests {
     // C24
     #[test]
     fn only_old_leftovers_are_deleted() {
+        register_files(&[AppFile::cache("prices"), AppFile::cache_of_commands("orders")]);
         let data = tempfile::tempdir().unwrap();
         let kept = [
+            "orders/1",
+            "retired-ab/prices",
             "state.redb",
             "state.redb.checkpoint",
             "log/1",
@@ -110,6 +115,7 @@ mod tests {
             "before-restore/log-0.1/1",
             "retired-ab/log-1/1",
             "retired-ab/state.redb",
+            "retired-ab/orders/1",
         ];
         for path in kept.iter().chain(&old).map(|name| data.path().join(name)) {
             fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -117,8 +123,8 @@ mod tests {
         }
         let exists = |name| data.path().join(name).exists();
         delete(data.path(), WallTime(Clock::wall().0 - 3_600_000_000));
-        assert_eq!(old.map(exists), [true; 5]);
+        assert_eq!(old.map(exists), [true; 6]);
         delete(data.path(), Clock::wall().plus(3_600_000_000));
-        assert_eq!((kept.map(exists), old.map(exists)), ([true; 6], [false; 5]));
+        assert_eq!((kept.map(exists), old.map(exists)), ([true; 8], [false; 6]));
     }
 }

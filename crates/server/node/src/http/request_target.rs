@@ -8,8 +8,8 @@ use axum::http::Uri;
 pub struct TrailingSlash;
 
 /// Rewrites `/status/` and `//status` to `/status`. Users add trailing slashes. Double slashes come
-/// from proxies that serve a replica under a path prefix: replacing `/chat` with `/` turns
-/// `/chat/status` into `//status`.
+/// from proxies that serve a replica under a path prefix: replacing `/app` with `/` turns
+/// `/app/status` into `//status`.
 pub(crate) fn clean(target: &mut Uri) {
     let path = target.path().trim_matches('/');
     if target.path().len() <= path.len() + 1 {

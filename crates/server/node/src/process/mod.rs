@@ -13,6 +13,7 @@ mod digest_sampling;
 mod disk_space;
 mod disk_watch;
 mod error;
+mod extension;
 mod identity;
 mod locked;
 mod partition;
@@ -41,6 +42,11 @@ pub(crate) use data_lock::Released;
 pub(crate) use disk_space::{DiskSpace, PeerDisks};
 pub(crate) use disk_watch::{DiskWatch, Writer};
 pub use error::NodeError;
+pub use extension::{
+    AppFile, Note, Section, StatusPart, register_files, register_section, register_status_part, status_notes,
+    status_part, status_part_names,
+};
+pub(crate) use extension::{AppSections, StatusParts, entry_in, registered_sections};
 pub(crate) use identity::{Identities, Identity};
 pub(crate) use locked::locked;
 pub(crate) use outvote_membership::NOT_A_MEMBER;
@@ -51,7 +57,7 @@ pub(crate) use retention_hold::RetentionHold;
 pub(crate) use shared_status::SharedStatus;
 pub(crate) use status::{
     BlobCounts, ChangeStatus, DiskLevel, DiskStatus, EvidenceStatus, Forgery, ForkStatus, LogicStatus,
-    PushStatus, ReplicaStatus, RulesStatus, Standing, Status,
+    ReplicaStatus, RulesStatus, Standing, Status,
 };
 pub(crate) use supervisor::Supervisor;
 pub(crate) use text_file::read_text;

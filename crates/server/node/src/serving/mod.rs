@@ -6,6 +6,7 @@
 //! | `clients` | Accepts requests and queries on the client port, and sends the signed replies |
 //! | `embedding` | Gives the embedding program a handle of the running node |
 //! | `feed` | Gives that program the blocks that the other members have confirmed |
+//! | `extension` | Serves the application's own tasks: their settings, status and messages |
 //! | `blobs` | Stores and copies large values outside the log |
 //! | `membership` | Coordinates membership changes, and lets new replicas join |
 //! | `monitoring` | Polls the other members' status |
@@ -13,21 +14,16 @@
 //!
 //! All of them share one [`ServingState`].
 
-mod attestation;
 mod blobs;
 mod clients;
 mod embedding;
+mod extension;
 mod feed;
-mod forwarding;
 mod membership;
 mod monitoring;
-mod push;
-mod push_config;
 mod rules_approvals;
 mod state;
 
-pub(crate) use attestation::Attester;
-pub use attestation::{Attestation, Subject};
 pub(crate) use blobs::BLOB_KEYS;
 pub use blobs::BlobConfig;
 pub(crate) use blobs::byte_size;
@@ -39,14 +35,16 @@ pub(crate) use clients::{
 };
 pub use embedding::{DemoHandle, ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle};
 pub(crate) use embedding::{ExecutedSender, Recorder};
+pub use extension::{
+    Attestation, ClientCall, Connection, SendError, Subject, attest, broadcast, is_reachable,
+    publish_status_part, receive, receive_broadcasts, receive_client_calls, section, signed_changes,
+};
+pub(crate) use extension::{Attester, send_broadcasts};
 pub use feed::{BlockFeed, FeedBlock, FeedFailure};
 pub use membership::joining;
 pub(crate) use membership::{MembershipService, PeerConnection, SharedMembership, Target, drive_membership};
 pub use monitoring::clocks;
 pub(crate) use monitoring::poll_members;
-pub(crate) use push::forward_seen;
-pub(crate) use push_config::PUSH_KEYS;
-pub use push_config::PushConfig;
 pub(crate) use rules_approvals::RulesTask;
 pub use rules_approvals::approve_rules;
 pub(crate) use state::ServingState;

@@ -4,13 +4,12 @@ use super::clients::{
     ConnectionId, PendingReplies, ProvenKeys, QueryBudget, RecentRequests, STANDING_BYTES_MAX,
     SharedAdmission, SubscriberCount,
 };
-use super::forwarding::ForwardedMessages;
-use super::push::PushChannels;
+use super::extension::Extension;
 use super::{Attester, Recorder, SharedMembership};
 use crate::execution::Watches;
 use crate::process::{
     Activity, AuditRecord, BlobCounts, CommandMonitor, DiskStatus, Identities, Identity, PastEvidence,
-    ReplyPolicy, RetentionHold, SharedStatus, Status,
+    ReplyPolicy, RetentionHold, SharedStatus, Status, locked,
 };
 use outvote_ledger::ArchivedBlock;
 use outvote_transport::Connector;
@@ -31,8 +30,7 @@ pub(crate) struct ServingState {
     pub(crate) connector: Connector,
     pub(crate) past_evidence: PastEvidence,
     pub(crate) audit: Arc<AuditRecord>,
-    pub(crate) push: PushChannels,
-    pub(crate) forwarded: ForwardedMessages,
+    pub(crate) extension: Extension,
     pub(crate) retention: Arc<RetentionHold>,
     /// The ID for the next client connection. IDs are never reused, even across epochs.
     pub(crate) next_connection: AtomicU64,
@@ -77,8 +75,7 @@ impl ServingState {
             connector: Connector::default(),
             past_evidence: PastEvidence::default(),
             audit: Arc::default(),
-            push: PushChannels::default(),
-            forwarded: ForwardedMessages::default(),
+            extension: Extension::default(),
             retention: Arc::default(),
             next_connection: AtomicU64::new(1),
             status: Arc::new(SharedStatus::new(identity)),
@@ -123,7 +120,7 @@ impl ServingState {
     /// Returns the status that is sent to clients and other replicas.
     pub(crate) fn full_status(&self) -> Status {
         Status {
-            push: self.push.status(),
+            app_parts: locked(&self.extension.status_parts).clone(),
             former_evidence: Some(self.past_evidence.against_former_members(self.identity())),
             logic: self.status.logic(),
             execution: self.monitor.get().and_then(|monitor| monitor.upgrade()?.report()),

@@ -16,7 +16,7 @@ use crate::process::{BlockClock, Clock, ClockGuard, DiskWatch, NodeError, Worker
 use crate::replica_dir::NodeDir;
 use crate::serving::{
     BlobService, ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob,
-    MembershipService, Replies, Services, ServingState, accept, answerers, forward_seen, poll_members,
+    MembershipService, Replies, Services, ServingState, accept, answerers, poll_members, send_broadcasts,
     serve_outside,
 };
 use outvote_crypto::Scheme;
@@ -221,7 +221,7 @@ impl NodeResources {
         epoch_runtime.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox))?);
         epoch_runtime.add_task(shutdown, dispatcher_task.run(dispatcher));
         epoch_runtime.add_task(shutdown, accept(clients, context));
-        epoch_runtime.add_task(shutdown, forward_seen(Arc::clone(state)));
+        epoch_runtime.add_task(shutdown, send_broadcasts(Arc::clone(state)));
         epoch_runtime.add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme)));
         Ok(())
     }

@@ -216,7 +216,7 @@ impl Node {
         let upgrade = record_types_unless_waiting(upgrade, ledger.executor())?;
         let state =
             Arc::new(ServingState::new(&identity, roster.membership).private(is_private).through(&connector));
-        state.push.config.get_or_init(|| settings.push.clone().unwrap_or_default());
+        state.extension.sections.get_or_init(|| settings.app_sections.clone());
         state.monitor.get_or_init(|| Arc::downgrade(&monitor));
         monitor.log_previous_exit().await;
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(keys.consensus));

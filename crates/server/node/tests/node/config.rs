@@ -1,6 +1,7 @@
 //! Tests the local configuration: documented defaults, error messages and environment variables.
 
-use outvote_node::{LogFormat, Settings};
+use outvote_node::extension::{Section, register_section};
+use outvote_node::{LogFormat, Settings, optional_sections};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
@@ -90,22 +91,48 @@ fn blob_settings_are_checked() {
     assert!(refusal("[blobs]\nverify_interval_ms = 0\n").contains("blobs.verify_interval_ms must be"));
 }
 
-#[test]
-fn invalid_push_settings_are_rejected_with_an_example() {
-    for (setting, advice) in [
-        ("hosts = [\"https://ntfy.sh\"]", "without a scheme or port"),
-        ("hosts = [\"*\"]", "without a scheme or port"),
-        ("contact = \"https://localhost\"", "mailto:ada@example.org"),
-        ("test_origin = \"http://10.0.0.1:80\"", "loopback"),
-        ("test_origin = \"http://localhost:80\"", "loopback"),
-        ("interval_ms = 0", "push.interval_ms must be between"),
-        ("contakt = \"\"", "did you mean `contact`?"),
-    ] {
-        let text = refusal(&format!("[push]\n{setting}\n"));
-        assert!(text.contains(advice), "{setting}: {text}");
+#[derive(Default, serde::Serialize, serde::Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Prices {
+    sources: Vec<String>,
+    refresh_ms: u64,
+}
+
+impl Section for Prices {
+    const NAME: &'static str = "prices";
+    const KEYS: &'static [(&'static str, &'static str)] =
+        &[("sources", "The exchanges."), ("refresh_ms", "The time between downloads.")];
+
+    fn check(&self) -> Result<(), String> {
+        if self.refresh_ms > 100 { Err("prices.refresh_ms must be at most 100".into()) } else { Ok(()) }
     }
-    let variables = [("OUTVOTE_PUSH__HOSTS", "[]"), ("OUTVOTE_PUSH__TEST_ORIGIN", "http://127.0.0.1:8030")];
-    assert!(load("", &variables).unwrap().push.unwrap().hosts.is_empty());
-    let listed = load("", &[("OUTVOTE_PUSH__HOSTS", "ntfy.sh, *.example.org")]).unwrap();
-    assert_eq!(listed.push.unwrap().hosts, ["ntfy.sh", "*.example.org"]);
+}
+
+#[test]
+fn an_applications_section_gets_the_same_errors_as_the_replicas_own() {
+    register_section::<Prices>();
+    for (text, advice) in [
+        ("[prices]\nrefresh_ms = 101", "prices.refresh_ms must be at most 100"),
+        ("[prices]\nsource = []", "did you mean `sources`?"),
+        ("[prices]\nsources = 'one'", "expected a list"),
+        ("[prises]", "did you mean `prices`?"),
+        ("[log]\nrefresh_ms = 5", "it belongs in the section [prices]"),
+        ("[unregistered]", "unknown key `unregistered`"),
+    ] {
+        assert!(refusal(text).contains(advice), "{text}: {}", refusal(text));
+    }
+    let error = Settings::parse("[log]\n\n[prices]\nrefresh_ms = 'x'", Path::new("config.toml"));
+    assert!(matches!(error, Err(outvote_node::NodeError::Config { line: 4, .. })), "{error:?}");
+    assert_eq!(optional_sections()["prices"], Prices::KEYS);
+}
+
+#[test]
+fn the_environment_overrides_an_applications_section() {
+    register_section::<Prices>();
+    let settings = load("[prices]\nrefresh_ms = 5", &[("OUTVOTE_PRICES__SOURCES", "north, south")]).unwrap();
+    let printed = toml::to_string(&settings).unwrap();
+    assert!(printed.contains("[prices]\nsources = [\"north\", \"south\"]\nrefresh_ms = 5\n"), "{printed}");
+    assert_eq!(Settings::parse(&printed, Path::new("config.toml")).unwrap(), settings);
+    let error = load("", &[("OUTVOTE_PRICES__REFRESH_MS", "101")]).unwrap_err();
+    assert!(error.contains("OUTVOTE_PRICES__REFRESH_MS") && error.contains("at most 100"), "{error}");
 }

@@ -10,10 +10,10 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 /// As people write them.
 const HOSTS: [&str; 7] = [
-    "chat.example.org",
+    "app.example.org",
     " Friends.Example.org. ",
     "wiki.example.org:8443",
-    "https://home.example.org/chat/",
+    "https://home.example.org/app/",
     "192.0.2.7",
     "[2001:DB8::0:1]:443",
     "*.example.com",
@@ -76,10 +76,10 @@ async fn only_origins_on_listed_hosts_are_allowed_whatever_host_a_proxy_sends() 
         (OWN, "https://ada.example.net", ORIGIN),
         // Behind a proxy that passes the name on, or its own idea of it, or an upstream's name; on
         // another port.
-        ("chat.example.org", "https://chat.example.org", IN),
-        (OWN, "https://chat.example.org", IN),
-        ("outvote_upstream", "https://chat.example.org", IN),
-        ("chat.example.org", "https://chat.example.org:8443", IN),
+        ("app.example.org", "https://app.example.org", IN),
+        (OWN, "https://app.example.org", IN),
+        ("outvote_upstream", "https://app.example.org", IN),
+        ("app.example.org", "https://app.example.org:8443", IN),
         (OWN, "https://CHAT.example.org.", IN),
         (OWN, "https://friends.example.org", IN),
         (OWN, "https://wiki.example.org", IN),
@@ -87,22 +87,22 @@ async fn only_origins_on_listed_hosts_are_allowed_whatever_host_a_proxy_sends() 
         (OWN, "https://192.0.2.7", IN),
         (OWN, "https://[2001:db8::1]", IN),
         // An installed app has its own scheme, and its host must be listed.
-        (OWN, "tauri://chat.example.org", IN),
+        (OWN, "tauri://app.example.org", IN),
         ("localhost", "capacitor://localhost", ORIGIN),
         ("localhost:4000", "tauri://localhost:4000", ORIGIN),
         (OWN, "tauri://127.0.0.1:4001", ORIGIN),
         // A third party's page in a local browser, including one under a name that only resembles
         // one of these.
         (OWN, "http://evil.example", ORIGIN),
-        ("chat.example.org", "https://evil.example", ORIGIN),
-        (OWN, "https://chat.example.org.evil.example", ORIGIN),
-        (OWN, "https://evil-chat.example.org", ORIGIN),
-        (OWN, "https://chat.example.org@evil.example", ORIGIN),
-        (OWN, "https://evil.example/chat.example.org", ORIGIN),
+        ("app.example.org", "https://evil.example", ORIGIN),
+        (OWN, "https://app.example.org.evil.example", ORIGIN),
+        (OWN, "https://evil-app.example.org", ORIGIN),
+        (OWN, "https://app.example.org@evil.example", ORIGIN),
+        (OWN, "https://evil.example/app.example.org", ORIGIN),
         (OWN, "https://any.example.com", ORIGIN),
         (OWN, "null", ORIGIN),
         (OWN, "file://", ORIGIN),
-        (OWN, "moz-extension://chat.example.org", ORIGIN),
+        (OWN, "moz-extension://app.example.org", ORIGIN),
         // Another program's page on this machine, and a member's host on another port.
         (OWN, "http://127.0.0.1:8080", ORIGIN),
         (OWN, "http://ada.example.net:8080", ORIGIN),
@@ -124,15 +124,15 @@ async fn only_safe_host_names_are_served_and_health_checks_accept_any() {
         ("Host: 127.0.0.1:4000", IN),
         ("Host: [::1]", IN),
         ("Host: LocalHost", IN),
-        ("Host: chat.example.org", IN),
-        ("Host: Chat.Example.ORG.:8443", IN),
+        ("Host: app.example.org", IN),
+        ("Host: App.Example.ORG.:8443", IN),
         ("Host: evil.example", HOST),
         ("Host: localhost.", HOST),
-        ("Host: chat.example.org|Host: evil.example", HOST),
+        ("Host: app.example.org|Host: evil.example", HOST),
         ("Host: any.example.com", HOST),
         ("Host: ", HOST),
-        ("X-Forwarded-Host: chat.example.org", HOST),
-        ("Host: evil.example|X-Forwarded-Host: chat.example.org", HOST),
+        ("X-Forwarded-Host: app.example.org", HOST),
+        ("Host: evil.example|X-Forwarded-Host: app.example.org", HOST),
     ] {
         let said = answer(&side, &format!("GET /status HTTP/1.1|{host}")).await;
         assert!(said.contains(expected), "{host}: {said}");
@@ -144,9 +144,9 @@ async fn only_safe_host_names_are_served_and_health_checks_accept_any() {
     let ready = answer(&side, "GET /readyz HTTP/1.0").await;
     assert!(ready.contains("this replica is starting") && !ready.contains("no messages from"), "{ready}");
     // The target's own host goes before the header.
-    assert!(answer(&side, "GET http://chat.example.org/status HTTP/1.1|Host: x").await.starts_with(IN));
+    assert!(answer(&side, "GET http://app.example.org/status HTTP/1.1|Host: x").await.starts_with(IN));
     assert!(
-        answer(&side, "GET http://evil.example/status HTTP/1.1|Host: chat.example.org").await.contains(HOST)
+        answer(&side, "GET http://evil.example/status HTTP/1.1|Host: app.example.org").await.contains(HOST)
     );
     // A third party's page does not even learn that the replica is alive.
     let foreign = answer(&side, "GET /livez HTTP/1.1|Host: 127.0.0.1|Origin: http://evil.example").await;
@@ -192,7 +192,7 @@ async fn every_rejection_says_which_setting_to_change() {
 #[tokio::test]
 async fn every_response_varies_by_origin_and_is_not_cached() {
     let side = side();
-    let preflight = "OPTIONS /status HTTP/1.1|Host: localhost|Origin: https://chat.example.org|\
+    let preflight = "OPTIONS /status HTTP/1.1|Host: localhost|Origin: https://app.example.org|\
                      Access-Control-Request-Method: POST";
     for (head, status) in [
         ("GET /status HTTP/1.1|Host: localhost", 200),

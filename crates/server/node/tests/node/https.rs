@@ -13,8 +13,8 @@ fn file(text: &str) -> NamedTempFile {
 #[test]
 fn a_host_is_normalised_or_refused() {
     for (text, address, url) in [
-        ("Chat.Example.org.", "chat.example.org:443", "https://chat.example.org"),
-        ("https://chat.example.org:8443/", "chat.example.org:8443", "https://chat.example.org:8443"),
+        ("App.Example.org.", "app.example.org:443", "https://app.example.org"),
+        ("https://app.example.org:8443/", "app.example.org:8443", "https://app.example.org:8443"),
         ("192.0.2.1:443", "192.0.2.1:443", "https://192.0.2.1"),
         ("2001:db8:0::1", "[2001:db8::1]:443", "https://[2001:db8::1]"),
         ("[2001:db8::1]:8443", "[2001:db8::1]:8443", "https://[2001:db8::1]:8443"),
@@ -25,7 +25,7 @@ fn a_host_is_normalised_or_refused() {
     for text in [
         "",
         "http://a.org",
-        "a.org/chat",
+        "a.org/app",
         "a.org:0",
         "a.org:",
         "*.a.org",
@@ -41,9 +41,9 @@ fn a_host_is_normalised_or_refused() {
 #[test]
 fn the_public_url_keeps_a_configured_path_only_on_the_https_host() {
     for (entry, url) in [
-        ("https://example.org/chat", "https://example.org/chat"),
-        ("https://example.org.test/chat", "https://example.org"),
-        ("https://example.org:8443/chat", "https://example.org"),
+        ("https://example.org/app", "https://example.org/app"),
+        ("https://example.org.test/app", "https://example.org"),
+        ("https://example.org:8443/app", "https://example.org"),
     ] {
         let hosts = format!("http_hosts = [\"old.example.org\", \"{entry}\"]");
         let config = file(&format!("[network]\n{hosts}\n[https]\nhost = \"example.org\"\n"));
@@ -54,15 +54,14 @@ fn the_public_url_keeps_a_configured_path_only_on_the_https_host() {
 
 #[test]
 fn the_https_host_becomes_the_public_url_also_from_the_environment() {
-    let config =
-        file("[network]\nhttp_hosts = [\"old.example.org\"]\n[https]\nhost = \"chat.example.org\"\n");
+    let config = file("[network]\nhttp_hosts = [\"old.example.org\"]\n[https]\nhost = \"app.example.org\"\n");
     let url = |variables: &[(&str, &str)]| {
         let variables =
             variables.iter().map(|(key, value)| (format!("OUTVOTE_HTTPS__{key}"), value.to_string()));
         let loaded = Settings::load_with(config.path(), variables).map_err(|error| error.to_string())?;
         Ok::<_, String>(public_url(&loaded.network, "ada.example.org:4100").unwrap())
     };
-    assert_eq!(url(&[]).unwrap(), "https://chat.example.org");
+    assert_eq!(url(&[]).unwrap(), "https://app.example.org");
     assert!(url(&[("CRT", "a.pem")]).unwrap_err().contains("did you mean `cert`"));
     fs::write(&config, "").unwrap();
     assert_eq!(

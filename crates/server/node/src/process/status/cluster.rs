@@ -2,8 +2,9 @@
 
 use super::{
     BlobCounts, ChangeStatus, DiskStatus, EvidenceStatus, ExecutionStatus, Forgery, ForkStatus,
-    FormerEvidence, LogicStatus, PushStatus, ReplicaStatus, RulesStatus, Standing, UsedUpBudget, tolerant,
+    FormerEvidence, LogicStatus, ReplicaStatus, RulesStatus, Standing, UsedUpBudget, tolerant,
 };
+use crate::process::StatusParts;
 use outvote_session::CommitteeFile;
 use outvote_types::{Digest, Mode, ReplicaId};
 use serde::{Deserialize, Serialize};
@@ -13,9 +14,9 @@ use serde::{Deserialize, Serialize};
 ///
 /// [`NodeHandle::status`](crate::NodeHandle::status) returns the status of your own replica, and
 /// [`Status::from_json`] reads that of another. A status is not proven, so a liar can claim
-/// anything in it. The HTTP route `/status` omits `push`, `former_evidence`,
-/// `rules`, `execution`, `forgeries`, `forget_after_seconds`, `forget_by_us`, `disk` and
-/// `oldest_block`.
+/// anything in it. The HTTP route `/status` omits `former_evidence`, `rules`, `execution`,
+/// `forgeries`, `forget_after_seconds`, `forget_by_us`, `disk`, `oldest_block` and any fields that
+/// the application adds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -69,9 +70,9 @@ pub struct Status {
     pub evidence: Vec<EvidenceStatus>,
     /// The replica's blobs, or `None` until it has caught up and counted them.
     pub blobs: Option<BlobCounts>,
-    /// The status of the application's push sender, if it has one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub push: Option<PushStatus>,
+    /// The fields that the application adds.
+    #[serde(flatten)]
+    pub(crate) app_parts: StatusParts,
     /// Proofs of misbehaviour by replicas that are no longer members.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "tolerant::optional_proofs")]
     pub former_evidence: Option<Vec<FormerEvidence>>,

@@ -8,7 +8,7 @@ mod membership;
 mod replica;
 mod rules;
 mod services;
-mod tolerant;
+pub(super) mod tolerant;
 
 pub use super::command_records::CommandName;
 #[doc(hidden)]
@@ -20,7 +20,7 @@ pub use logic::LogicStatus;
 pub use membership::{ChangeStatus, ForkStatus, LearnerStatus, Standing};
 pub use replica::{EvidenceStatus, Forgery, FormerEvidence, ReplicaStatus};
 pub use rules::RulesStatus;
-pub use services::{BlobCounts, ExecutionStatus, PushFailure, PushStatus, Stall};
+pub use services::{BlobCounts, ExecutionStatus, Stall};
 
 #[cfg(test)]
 mod tests;

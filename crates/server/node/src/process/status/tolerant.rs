@@ -11,7 +11,7 @@ const ENTRIES_MAX: usize = 256;
 const PROOFS_MAX: usize = 4096;
 
 /// Reads an object without its malformed fields. Every field of `T` must have a default.
-pub(super) fn object<T: DeserializeOwned>(mut value: Value) -> Option<T> {
+pub(crate) fn object<T: DeserializeOwned>(mut value: Value) -> Option<T> {
     // Serde would also accept an array of the fields' values.
     if !value.is_object() {
         return None;

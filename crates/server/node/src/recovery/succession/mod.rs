@@ -13,7 +13,7 @@ use super::seeding::{SeedError, seed_founder};
 use super::stopped::StoppedReplica;
 #[cfg(feature = "http")]
 use crate::http::{PublicSite, serve_all};
-use crate::process::NodeError;
+use crate::process::{NodeError, entry_in};
 use crate::replica_dir::{NodeDir, committee_text, replace};
 use crate::text_file;
 use outvote_crypto::sign_body;
@@ -185,7 +185,7 @@ pub fn finish(home: &NodeDir) -> Result<(), SeedError> {
 fn retire(data: &Path, retired: &Path) -> io::Result<()> {
     for entry in fs::read_dir(data)?.collect::<io::Result<Vec<_>>>()? {
         let name = entry.file_name().to_string_lossy().into_owned();
-        if ReplicaFile::DataFolder.child(&name).entry().successor == Successor::Retired {
+        if entry_in(ReplicaFile::DataFolder, &name).successor == Successor::Retired {
             let numbered = (2..u32::MAX).map(|count| retired.join(format!("{name}.{count}")));
             let free = std::iter::once(retired.join(&name)).chain(numbered).find(|path| !path.exists());
             os::rename(entry.path(), free.unwrap_or_default())?;
@@ -213,4 +213,24 @@ fn create_directory(path: &Path) -> Result<(), NodeError> {
 
 fn cannot_write(path: &Path, source: io::Error) -> NodeError {
     NodeError::Write { path: path.into(), source }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::extension::{AppFile, register_files};
+
+    #[test]
+    fn a_successor_retires_the_applications_caches_and_leaves_unknown_files() {
+        register_files(&[AppFile::cache("prices")]);
+        let data = tempfile::tempdir().unwrap();
+        let retired = tempfile::tempdir().unwrap();
+        let names = ["prices", "prices.new", "notes.txt"];
+        for name in names {
+            fs::write(data.path().join(name), "").unwrap();
+        }
+        retire(data.path(), retired.path()).unwrap();
+        assert_eq!(names.map(|name| data.path().join(name).exists()), [false, false, true]);
+        assert_eq!(names.map(|name| retired.path().join(name).exists()), [true, true, false]);
+    }
 }

@@ -11,7 +11,7 @@ use super::restart_duplicates::RestartDuplicates;
 use super::{ConnectionId, DispatcherJob, DispatcherSender};
 use crate::execution::ExecutionJob;
 use crate::process::{BehaviourCallback, DemoBehaviour, Workers};
-use crate::serving::attestation::{Subject, attest};
+use crate::serving::extension::{Subject, sign_attestation};
 use crate::serving::{BlobService, MembershipService, Orderer, Services, ServingState, status_statement};
 use outvote_crypto::{RequestChecker, Scheme};
 use outvote_ledger::Archive;
@@ -224,16 +224,17 @@ async fn read(
                 submitter.ask(session, nonce).await;
                 wait = pace.charge(Instant::now(), 1);
             }
-            ToReplica::Seen(seen) => {
+            ToReplica::Broadcast(message) => {
                 wait = pace.charge(Instant::now(), SIGNING_COST);
-                context.state.push.receive(seen).await;
+                context.state.extension.broadcasts.incoming.deliver(message.into_inner()).await;
             }
             ToReplica::Forwarded(message) => {
                 wait = pace.charge(Instant::now(), LOOKUP_COST);
-                context.state.forwarded.receive(message).await;
+                context.state.extension.inboxes.from_replicas.deliver(message.into_inner()).await;
             }
             ToReplica::RouteMessage(message) => {
-                let Some(json) = context.state.forwarded.respond_to(message).await else { return };
+                let response = context.state.extension.inboxes.respond_to(message.into_inner());
+                let Some(json) = response.await else { return };
                 // A response can be long, so its size counts against the rate limit too.
                 wait = pace.charge(Instant::now(), LOOKUP_COST + json.len() / 1024);
                 let message = Box::new(ToClient::Report { id: 0, json });
@@ -283,7 +284,7 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         ToReplica::Submit(_)
         | ToReplica::Ask { .. }
         | ToReplica::Query { .. }
-        | ToReplica::Seen(_)
+        | ToReplica::Broadcast(_)
         | ToReplica::Forwarded(_)
         | ToReplica::RouteMessage(_)
         | ToReplica::Introduce { .. }
@@ -362,7 +363,8 @@ fn send_attestation(
     let is_withheld = matches!(subject, Subject::NextNonce(_))
         && !state.proven_keys.may_see_all_nonces(id, &state.identity().committee.committee);
     tokio::spawn(async move {
-        let attestation = if is_withheld { None } else { attest(&state, &execution, subject).await };
+        let attestation =
+            if is_withheld { None } else { sign_attestation(&state, &execution, subject).await };
         let json = serde_json::to_vec(&attestation).ok().and_then(Blob::new).unwrap_or_default();
         let _ = dispatcher
             .send(DispatcherJob::Send { id, message: Box::new(ToClient::Report { id: query, json }) });

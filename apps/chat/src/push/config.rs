@@ -1,5 +1,6 @@
 //! The `[push]` section of `config/config.toml`.
 
+use outvote::unstable::settings::Section;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 
@@ -19,7 +20,7 @@ const DEFAULT_CONTACT: &str = "mailto:noreply@example.com";
 const DELAY_MS_MAX: u64 = 3_600_000;
 
 /// The keys of the section, which the generated file does not contain, and their descriptions.
-pub(crate) const PUSH_KEYS: &[(&str, &str)] = &[
+const KEYS: &[(&str, &str)] = &[
     (
         "hosts",
         "The push services that this replica may contact, such as ntfy.sh or *.push.apple.com. Defaults to \
@@ -86,8 +87,13 @@ impl PushConfig {
         let address: SocketAddr = address.parse().ok()?;
         (matches!(scheme, "http" | "https") && address.ip().is_loopback()).then_some(address)
     }
+}
 
-    pub(crate) fn check(&self) -> Result<(), String> {
+impl Section for PushConfig {
+    const NAME: &'static str = "push";
+    const KEYS: &'static [(&'static str, &'static str)] = KEYS;
+
+    fn check(&self) -> Result<(), String> {
         if let Some(host) = self.hosts.iter().find(|host| !is_host_pattern(host)) {
             return Err(format!(
                 "push.hosts contains {host:?}: write a host name without a scheme or port, such as ntfy.sh \

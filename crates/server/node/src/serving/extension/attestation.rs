@@ -1,9 +1,9 @@
 //! Facts that a replica signs about itself, so that another replica can relay them to a browser
 //! without being able to change them.
 
-use super::{NodeHandle, ServingState};
 use crate::execution::ExecutionJob;
 use crate::process::Clock;
+use crate::serving::{NodeHandle, ServingState};
 use outvote_crypto::Scheme;
 use outvote_types::news::MembershipGossip;
 use outvote_types::{Digest, Domain, Epoch, Kind, PublicKey};
@@ -39,7 +39,7 @@ impl Subject {
         }
     }
 
-    pub(super) fn in_report_name(name: &[u8]) -> Option<Self> {
+    pub(crate) fn in_report_name(name: &[u8]) -> Option<Self> {
         match std::str::from_utf8(name).ok()? {
             PROFILE_REPORT => Some(Self::Profile),
             name => PublicKey::from_hex(name).map(Self::NextNonce),
@@ -116,7 +116,7 @@ impl Attester {
 }
 
 /// Returns `None` if the node is stopping or has too many queries waiting.
-pub(super) async fn attest(
+pub(crate) async fn sign_attestation(
     state: &ServingState,
     execution: &Sender<ExecutionJob>,
     subject: Subject,
@@ -140,19 +140,15 @@ pub(super) async fn attest(
     Some(attester.sign(state, &facts))
 }
 
-impl NodeHandle {
-    /// Signs what this node knows about the subject. Newcomers and former members sign, too.
-    /// Returns `None` if the node is stopping or overloaded. A nonce shows when its session sends
-    /// requests, so the routes of a private application must not pass it on to strangers.
-    pub async fn attest(&self, subject: Subject) -> Option<Attestation> {
-        attest(&self.state, &self.execution, subject).await
-    }
+/// Signs what this node knows about the subject. Newcomers and former members sign, too. Returns
+/// `None` if the node is stopping or overloaded. A nonce shows when its session sends requests, so
+/// the routes of a private application must not pass it on to strangers.
+pub async fn attest(handle: &NodeHandle, subject: Subject) -> Option<Attestation> {
+    sign_attestation(&handle.state, &handle.execution, subject).await
+}
 
-    /// The open membership changes and the announced addresses, with their signatures.
-    #[must_use]
-    // Only the chat's routes need this, and its types are not part of the public API.
-    #[doc(hidden)]
-    pub fn signed_changes(&self) -> MembershipGossip {
-        self.state.changes.known().gossip(Epoch(u64::MAX))
-    }
+/// Returns the open membership changes and the announced addresses, with their signatures.
+#[must_use]
+pub fn signed_changes(handle: &NodeHandle) -> MembershipGossip {
+    handle.state.changes.known().gossip(Epoch(u64::MAX))
 }

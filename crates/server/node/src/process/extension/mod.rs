@@ -1,0 +1,17 @@
+//! The sections, files and status parts that an application has registered.
+//!
+//! The registers belong to the process, because most commands read a replica directory without ever
+//! creating the application.
+
+mod files;
+mod sections;
+mod status_parts;
+
+pub(crate) use files::entry_in;
+pub use files::{AppFile, register_files};
+pub(crate) use sections::{AppSections, registered_sections};
+pub use sections::{Section, register_section};
+pub(crate) use status_parts::StatusParts;
+pub use status_parts::{
+    Note, StatusPart, register_status_part, status_notes, status_part, status_part_names,
+};
