@@ -1,10 +1,12 @@
 //! Generates load on other systems through their ordinary client interfaces. It compiles the
-//! `loops` and `recorder` files of `outvote bench`, so all systems are measured in the same way.
+//! `keys`, `loops` and `recorder` files of `outvote bench`, so all systems are measured alike.
 //!
 //! `etcd`, `cometbft` (with `http_client`) and `members` are the clients for each system, and
 //! `target` gives them one interface. `load` measures writes, `reads` measures etcd's reads, and
 //! `failover` kills the leader.
 
+#[path = "../../runner/src/load/keys.rs"]
+pub mod keys;
 #[path = "../../runner/src/load/loops.rs"]
 pub mod loops;
 #[path = "../../runner/src/load/recorder.rs"]

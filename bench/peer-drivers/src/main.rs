@@ -3,6 +3,7 @@
 
 use clap::Parser;
 use outvote_peer_load::cometbft::DEFAULT_BATCH;
+use outvote_peer_load::keys::Keys;
 use outvote_peer_load::{Kind, Load, Payload, Readers, Target, failover, measure, read};
 use serde::Serialize;
 use std::io::Write as _;
@@ -31,6 +32,9 @@ struct Arguments {
     /// The size of an operation in bytes.
     #[arg(long, default_value_t = 256)]
     payload: usize,
+    /// The keys that are written: fixed, random or growing.
+    #[arg(long, default_value = "fixed")]
+    keys: Keys,
     /// The duration of the warm-up in milliseconds.
     #[arg(long, default_value_t = 2000)]
     warm_up_ms: u64,
@@ -72,7 +76,7 @@ fn main() -> ExitCode {
 
 async fn run(arguments: &Arguments) -> Result<String, String> {
     // The process ID keeps this run's keys distinct from those of other runs.
-    let payload = Payload::new(std::process::id(), arguments.payload);
+    let payload = Payload::new(std::process::id(), arguments.payload, arguments.keys);
     if let Some(pids) = &arguments.kill {
         return line(&failover(arguments.kind, &arguments.addresses, pids, &payload).await?);
     }

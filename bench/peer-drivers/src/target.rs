@@ -2,6 +2,7 @@
 
 use crate::cometbft::{Pool, own_address, proposer, put_and_wait};
 use crate::http_client::HttpClient;
+use crate::keys::{KeySource, Keys};
 use crate::{etcd, members};
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
@@ -14,9 +15,6 @@ const LEADER_PAUSE: Duration = Duration::from_millis(50);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The length of a key.
 const KEY_BYTES: usize = 24;
-/// The number of keys that are written. `outvote bench` writes as many, so every system's state
-/// has the same size.
-const KEYS: u64 = 16_384;
 
 /// The client protocol of a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -29,19 +27,20 @@ pub enum Kind {
     Leader,
 }
 
-/// Generates writes to a fixed set of keys. Each value starts with a unique stamp, because CometBFT
-/// drops repeated transactions, and is padded to the operation's size.
+/// Generates writes. Each value starts with a unique stamp, because CometBFT drops repeated
+/// transactions, and is padded to the operation's size.
 #[derive(Clone, Debug)]
 pub struct Payload {
     run: u32,
     bytes: usize,
+    keys: KeySource,
 }
 
 impl Payload {
     /// Creates a generator for operations of `bytes` bytes, including the key.
     #[must_use]
-    pub const fn new(run: u32, bytes: usize) -> Self {
-        Self { run, bytes }
+    pub fn new(run: u32, bytes: usize, keys: Keys) -> Self {
+        Self { run, bytes, keys: KeySource::new(keys) }
     }
 
     /// Returns the size of an operation.
@@ -53,8 +52,9 @@ impl Payload {
     /// The key and the value of a client's operation.
     #[must_use]
     pub fn operation(&self, client: usize, number: u64) -> (Vec<u8>, Vec<u8>) {
-        // Each client cycles through all keys from its own offset.
-        let key = format!("{:0KEY_BYTES$x}", (client as u64 * 7919 + number * 613) % KEYS).into_bytes();
+        // Each client cycles through the fixed keys from its own offset.
+        let key = self.keys.key(client as u64 * 7919 + number * 613);
+        let key = format!("{key:0KEY_BYTES$x}").into_bytes();
         let mut value = format!("{:08x}{client:06x}{number:010x}", self.run).into_bytes();
         value.resize(self.bytes.saturating_sub(KEY_BYTES), b'v');
         (key, value)

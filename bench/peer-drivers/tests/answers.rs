@@ -1,6 +1,7 @@
 //! Tests the generated writes, and parsing CometBFT's responses.
 
 use outvote_peer_load::cometbft::{refused, transactions};
+use outvote_peer_load::keys::Keys;
 use outvote_peer_load::{Payload, rate_of_blocks};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -45,7 +46,7 @@ fn the_rate_of_slow_blocks_does_not_depend_on_where_the_interval_starts() {
 
 #[test]
 fn writes_are_distinct_and_use_as_many_keys_as_outvote_bench() {
-    let payload = Payload::new(1, 256);
+    let payload = Payload::new(1, 256, Keys::Fixed);
     let writes = (0..2).flat_map(|client| (0..20_000).map(move |number| (client, number)));
     let (keys, values): (BTreeSet<_>, BTreeSet<_>) =
         writes.map(|(client, number)| payload.operation(client, number)).unzip();

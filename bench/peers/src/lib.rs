@@ -8,9 +8,9 @@
 //! each sample in a `journal`. `results` finds each system's best setting and applies `statistics`.
 //!
 //! `concurrency` and `reads` compare Outvote with etcd, `bft_comparison` compares it with other BFT
-//! systems, `latency` relates latency to offered load, and `goals` evaluates the goals. `report`
-//! defines the output format, and `tables` formats it for the terminal. `page` writes the
-//! documentation with its `summaries` and `plots`.
+//! systems, `latency` relates latency to offered load, `growing_data` writes new keys, and `goals`
+//! evaluates the goals. `report` defines the output format, and `tables` formats it for the
+//! terminal. `page` writes the documentation with its `summaries` and `plots`.
 
 mod error;
 
@@ -37,6 +37,7 @@ pub mod statistics;
 pub mod bft_comparison;
 pub mod concurrency;
 pub mod goals;
+pub mod growing_data;
 pub mod latency;
 pub mod reads;
 

@@ -28,13 +28,16 @@ pub struct LoadProfile {
 
 /// Returns the warm-up and measurement times. CometBFT needs longer ones than a quick run has,
 /// because its blocks are a second or more apart under load.
-fn spans(profile: LoadProfile, clients: usize, plan: &Plan) -> (Duration, Duration) {
+fn spans(profile: LoadProfile, clients: usize, plan: &Plan, work: Workload) -> (Duration, Duration) {
     let (warm_up, measured) = match (profile.kind, clients) {
         ("cometbft", 1) => (0, 3),
         ("cometbft", _) => (2, 4),
         _ => (0, 0),
     };
-    (plan.warm_up.max(Duration::from_secs(warm_up)), plan.measured.max(Duration::from_secs(measured)))
+    (
+        plan.warm_up.max(Duration::from_secs(warm_up)),
+        plan.duration_of(work).max(Duration::from_secs(measured)),
+    )
 }
 
 /// Runs the load generator against a cluster.
@@ -56,6 +59,7 @@ pub(crate) async fn run_load(
     let mut clients = profile.clients;
     match work {
         Workload::Saturated => {}
+        Workload::Sustained { keys } => _ = command.args(["--keys", keys.name()]),
         Workload::Writes { clients: count, in_flight } => clients = count * in_flight,
         Workload::Offered { rate } => _ = command.args(["--rate", &rate.to_string()]),
         Workload::Reads { readers, writers, reads } => {
@@ -65,7 +69,7 @@ pub(crate) async fn run_load(
         }
         Workload::Failover => _ = command.args(["--kill", &cluster.pids()]),
     }
-    let (warm_up, measured) = spans(profile, clients, plan);
+    let (warm_up, measured) = spans(profile, clients, plan, work);
     command.args(["--clients", &clients.to_string()]);
     command.args(["--warm-up-ms", &warm_up.as_millis().to_string()]);
     command.args(["--measured-ms", &measured.as_millis().to_string()]);

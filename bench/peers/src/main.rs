@@ -41,6 +41,10 @@ struct Arguments {
     /// Compare Outvote's reads with etcd's, with and without concurrent writes.
     #[arg(long)]
     reads: bool,
+    /// Compare writes to a fixed set of keys with a new key for each write. These loads are measured
+    /// for six times `--seconds`.
+    #[arg(long)]
+    growing_data: bool,
     /// The equal CPU limits, in percent of a core per replica. Defaults to 40. Without a value,
     /// only the shared machine is measured.
     #[arg(long, value_name = "PERCENT", num_args = 0.., value_delimiter = ',', value_parser = clap::value_parser!(u16).range(10..=6400))]
@@ -126,6 +130,7 @@ fn plan(arguments: &Arguments) -> Result<Plan, PeerError> {
         (Table::Latency, arguments.latency),
         (Table::Ladder, arguments.ladder),
         (Table::Reads, arguments.reads),
+        (Table::GrowingData, arguments.growing_data),
     ];
     if tables.iter().any(|(_, is_on)| *is_on) {
         plan.tables = tables.into_iter().filter_map(|(table, is_on)| is_on.then_some(table)).collect();
@@ -200,6 +205,7 @@ fn command(arguments: &Arguments) -> String {
         ("latency", arguments.latency),
         ("ladder", arguments.ladder),
         ("reads", arguments.reads),
+        ("growing-data", arguments.growing_data),
         ("quick", arguments.quick),
     ];
     words.extend(switches.iter().filter(|(_, is_on)| *is_on).map(|(name, _)| format!(" --{name}")));

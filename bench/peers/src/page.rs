@@ -32,6 +32,10 @@ pub const LADDER_END: &str = "<!-- ladder: end -->";
 pub const READS_BEGIN: &str = "<!-- reads: written by `cargo xtask bench peers` -->";
 /// The marker after the table of reads.
 pub const READS_END: &str = "<!-- reads: end -->";
+/// The marker before the table of growing data.
+pub const GROWING_DATA_BEGIN: &str = "<!-- growing data: written by `cargo xtask bench peers` -->";
+/// The marker after the table of growing data.
+pub const GROWING_DATA_END: &str = "<!-- growing data: end -->";
 /// The marker before the table of systems.
 pub const BEGIN: &str = "<!-- peers: what stands from here is written by `cargo xtask bench peers` -->";
 /// The marker after the table of systems.
@@ -68,6 +72,7 @@ pub const fn markers(table: Table) -> (&'static str, &'static str) {
         Table::Latency => (LATENCY_BEGIN, LATENCY_END),
         Table::Ladder => (LADDER_BEGIN, LADDER_END),
         Table::Reads => (READS_BEGIN, READS_END),
+        Table::GrowingData => (GROWING_DATA_BEGIN, GROWING_DATA_END),
     }
 }
 
@@ -137,7 +142,7 @@ fn versions(report: &PeersReport) -> String {
 fn cpu_limits(report: &PeersReport, table: Table) -> String {
     let shares: Vec<String> = report.shares.iter().map(|percent| format!("{percent} %")).collect();
     match table {
-        Table::Latency | Table::Ladder => String::new(),
+        Table::Latency | Table::Ladder | Table::GrowingData => String::new(),
         _ if shares.is_empty() => "Equal CPU limits were not measured.".to_owned(),
         Table::Goals => format!("Equal CPU limits give each replica {} of a core.", shares.join(" or ")),
         // These tables name the limit themselves.
@@ -252,7 +257,7 @@ const BAR_CHARTS: [BarChart; 3] = [
 fn drawings(report: &PeersReport, table: Table) -> Vec<(&'static str, &'static str, String)> {
     let machines = || report.plan.machines().into_iter();
     match table {
-        Table::Goals | Table::Ladder => Vec::new(),
+        Table::Goals | Table::Ladder | Table::GrowingData => Vec::new(),
         Table::Latency => {
             let title = "p99 latency against offered load (lower and further right is better)";
             vec![("peers-latency", title, latency_plot::draw(report, title))]

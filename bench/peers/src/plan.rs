@@ -3,7 +3,7 @@
 use crate::results::Results;
 use crate::systems::{Kind, SigningMode, System};
 use crate::workload::{CpuShare, Load, Workload};
-use crate::{bft_comparison, concurrency, goals, latency, reads};
+use crate::{bft_comparison, concurrency, goals, growing_data, latency, reads};
 use std::time::Duration;
 
 /// The size of an operation in bytes, for all systems.
@@ -22,6 +22,8 @@ pub enum Table {
     Ladder,
     /// Reads of Outvote and etcd.
     Reads,
+    /// Writes to a fixed set of keys, and to a new key each time.
+    GrowingData,
 }
 
 /// The selection and duration of the measurements.
@@ -65,6 +67,14 @@ impl Plan {
         Self { rounds: 1, measured: Duration::from_secs(3), is_quick: true, ..Self::full(systems) }
     }
 
+    /// Returns how long a workload is measured.
+    pub(crate) fn duration_of(&self, work: Workload) -> Duration {
+        match work {
+            Workload::Sustained { .. } => self.measured * growing_data::DURATION_FACTOR,
+            _ => self.measured,
+        }
+    }
+
     /// Returns the CPU configurations: no limit, followed by each limit.
     #[must_use]
     pub fn machines(&self) -> Vec<CpuShare> {
@@ -99,6 +109,7 @@ impl Plan {
             Table::Latency => latency::loads(results),
             Table::Ladder => concurrency::loads(&self.machines()),
             Table::Reads => reads::loads(&self.machines()),
+            Table::GrowingData => growing_data::loads(),
         }
     }
 }

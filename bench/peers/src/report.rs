@@ -5,6 +5,7 @@ use crate::bft_comparison::{BftRow, bft_rows};
 use crate::campaign::Outcome;
 use crate::concurrency::{ConcurrencyRow, concurrency_rows};
 use crate::goals::{Goal, goals};
+use crate::growing_data::{GrowingDataRow, growing_data_rows};
 use crate::latency::{LatencyPoint, points};
 use crate::plan::{PAYLOAD_BYTES, Plan};
 use crate::reads::{ReadRow, read_rows};
@@ -155,6 +156,8 @@ pub struct PeersReport {
     pub ladder: Vec<ConcurrencyRow>,
     /// Reads of Outvote and etcd.
     pub reads: Vec<ReadRow>,
+    /// Writes to a fixed set of keys, and to a new key each time.
+    pub growing_data: Vec<GrowingDataRow>,
     /// The comparison with other BFT systems.
     pub rivals: Vec<BftRow>,
     /// The CPU limits per replica, in percent of a core.
@@ -205,6 +208,7 @@ impl PeersReport {
             latency: points(&results),
             ladder: concurrency_rows(&results, &plan.shares),
             reads: read_rows(&results, &machines),
+            growing_data: growing_data_rows(&results),
             rivals: bft_rows(&results, &machines),
             shares: plan.shares.clone(),
             in_parts: is_in_parts,

@@ -19,6 +19,7 @@ pub(crate) fn format(report: &PeersReport, which: Table) -> String {
         Table::Latency => latency(report),
         Table::Ladder => ladder(report),
         Table::Reads => tables::reads(report, pair),
+        Table::GrowingData => tables::growing_data(report),
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::bft_comparison::BftRow;
 use crate::concurrency::{ConcurrencyRow, ThroughputPair};
 use crate::goals::{Bound, Goal};
+use crate::growing_data::GrowingDataRow;
 use crate::latency::LatencyPoint;
 use crate::plan::Table;
 use crate::reads::ReadRow;
@@ -60,7 +61,17 @@ pub(crate) fn format(report: &PeersReport, which: Table) -> String {
         Table::Latency => latency(report),
         Table::Ladder => ladder(report),
         Table::Reads => reads(report, pair),
+        Table::GrowingData => growing_data(report),
     }
+}
+
+pub(crate) fn growing_data(report: &PeersReport) -> String {
+    let cells = |row: &GrowingDataRow| {
+        let rates = [row.fixed, row.random, row.growing].map(|figure| spread(figure, RATE));
+        [report.short_name(row.name)].into_iter().chain(rates).collect::<Vec<_>>()
+    };
+    let head = ["writes a second", "fixed keys", "new random keys", "new growing keys"];
+    table(&head, report.growing_data.iter().map(cells))
 }
 
 fn goals(report: &PeersReport) -> String {

@@ -1,6 +1,7 @@
 //! Describes individual loads, on clusters that either share the whole machine or have a CPU limit
 //! per replica.
 
+use outvote_bench::load::keys::Keys;
 use serde::{Deserialize, Serialize};
 
 /// The CPU limit per replica in percent of a core, or `None` if all share the whole machine.
@@ -22,6 +23,11 @@ pub enum Reads {
 pub enum Workload {
     /// Writes from the number of clients that gives the system its highest throughput.
     Saturated,
+    /// Like `Saturated`, but long enough to include checkpoints.
+    Sustained {
+        /// The keys that are written.
+        keys: Keys,
+    },
     /// Writes from a given number of clients.
     Writes {
         /// The number of clients.
@@ -58,6 +64,7 @@ impl Workload {
     pub(crate) fn to_text(self) -> String {
         match self {
             Self::Saturated => "saturated".to_owned(),
+            Self::Sustained { keys } => format!("sustained, {} keys", keys.name()),
             Self::Writes { clients, in_flight } => format!("{} writing", clients * in_flight),
             Self::Offered { rate } => format!("{rate} writes a second"),
             Self::Reads { readers, writers, reads } => {

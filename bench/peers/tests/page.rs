@@ -12,7 +12,8 @@ use outvote_peers::{Outcome, Plan, Table, locked_version};
 use std::path::Path;
 use std::process::{Command, Output};
 
-const TABLES: [Table; 5] = [Table::Goals, Table::Systems, Table::Latency, Table::Ladder, Table::Reads];
+const TABLES: [Table; 6] =
+    [Table::Goals, Table::Systems, Table::Latency, Table::Ladder, Table::Reads, Table::GrowingData];
 
 fn plan() -> Plan {
     Plan { rounds: 3, tables: TABLES.into(), ..Plan::full(select(&[]).unwrap()) }
@@ -186,14 +187,14 @@ fn tables_refer_to_the_run_of_the_table_of_systems_until_that_is_measured_again(
     };
     let mut report = report();
     let page = page_after(&report);
-    // Three tables come after the table of systems on this page.
-    assert_eq!(page.matches("Measured in the same run").count(), 3, "{page}");
+    // Four tables come after the table of systems on this page.
+    assert_eq!(page.matches("Measured in the same run").count(), 4, "{page}");
     assert_eq!(page_after(&report), page);
 
     report.plan.tables = vec![Table::Systems];
     report.host = "other-machine".to_owned();
     let page = page_after(&report);
-    assert_eq!(page.matches("Measured by").count(), 5, "{page}");
+    assert_eq!(page.matches("Measured by").count(), 6, "{page}");
     assert_eq!(page.matches("other-machine").count(), 1, "{page}");
 }
 
@@ -277,10 +278,11 @@ fn without_cpu_limits_only_the_shared_machine_is_shown_and_the_manual_says_so() 
 }
 
 /// Writes a script that stands in for `outvote`. It fails the load with 16 clients and the open
-/// loop of 6,000 writes a second, and reports `rate` for the others.
+/// loop of 6,000 writes a second, and reports `rate` for the others. It logs its arguments.
 fn write_program(folder: &Path, rate: u32) {
     let script = format!(
-        r#"case "$*" in *"--clients=16 "* | *"--rate=6000"*) echo broken; exit 1;; esac
+        r#"echo "$*" >> "$0.calls"
+        case "$*" in *"--clients=16 "* | *"--rate=6000"*) echo broken; exit 1;; esac
         echo '{{"ops_per_s": {rate}, "latency_ms": {{"p50": 1, "p99": 2}}}}'"#
     );
     // Write the script from another process: a file cannot be executed while one of our threads has
@@ -318,6 +320,22 @@ fn a_load_that_fails_loses_no_other_figure() {
         assert!(page.contains(words) && !page.contains("| 16 |"), "{words} in {page}: {done:?}");
     }
     assert!(String::from_utf8_lossy(&done.stderr).contains("[0:00 left]"), "{done:?}");
+}
+
+#[test]
+fn growing_data_is_measured_longer_and_with_each_kind_of_key() {
+    let folder = tempfile::tempdir().unwrap();
+    write_program(folder.path(), 12_000);
+    create_page(folder.path());
+    let done = run_in(folder.path(), &["--growing-data", "--rounds", "1", "--seconds", "2"]);
+    let calls = std::fs::read_to_string(folder.path().join("outvote.calls")).unwrap();
+    for keys in ["fixed", "random", "growing"] {
+        let is_call =
+            |call: &&str| call.contains("--seconds 12 ") && call.ends_with(&format!("--keys {keys}"));
+        assert_eq!(calls.lines().filter(is_call).count(), 2, "{calls} {done:?}");
+    }
+    let page = std::fs::read_to_string(folder.path().join("reference/benchmarks.md")).unwrap();
+    assert!(page.contains("batched automatically | 12,000 | 12,000 | 12,000 |"), "{page}");
 }
 
 #[test]

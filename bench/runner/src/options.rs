@@ -1,6 +1,7 @@
 //! The settings of a benchmark run.
 
 use crate::error::BenchError;
+use crate::load::keys::Keys;
 use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST, NONCE_WINDOW};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -53,6 +54,8 @@ impl Signatures {
 pub struct Options {
     /// Bytes of an operation.
     pub payload_bytes: usize,
+    /// The keys that the operations write.
+    pub keys: Keys,
     /// Client keys, each with its own session.
     pub clients: usize,
     /// Requests of a client in flight.
@@ -80,6 +83,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             payload_bytes: 256,
+            keys: Keys::Fixed,
             clients: 64,
             in_flight: 1,
             connections: 1,

@@ -1,12 +1,11 @@
-//! The application that the benchmarks' replicas run.
+//! The public variant of the application that the benchmarks' replicas run.
 
 use outvote::application::{Answer, Application, Context, Logic, StateReader, StateWriter};
 use outvote_kv::Kv;
 
 /// The key-value store with a public log.
 ///
-/// The systems that Outvote is compared with do not hide one client's writes from another, and some
-/// attacks need the block stream.
+/// Some attacks need the block stream, and `outvote bench --public` shows the cost of privacy.
 #[derive(Clone, Copy, Debug)]
 pub struct PublicKv;
 

@@ -17,7 +17,7 @@ pub(crate) enum App {
     Chat,
     /// The key-value store.
     Kv,
-    /// The key-value store with a public log, which the benchmarks measure.
+    /// The key-value store with a public log, which some benchmarks need.
     #[cfg(feature = "laboratory")]
     PublicKv,
 }

@@ -1,5 +1,5 @@
-//! Benchmarks Outvote through `outvote bench`, with real processes, TLS, fsync and every response
-//! verified.
+//! Benchmarks Outvote through `outvote bench`, with a private application, real processes, TLS,
+//! fsync and every response verified.
 
 use super::names::{EACH, ENVELOPE, FEDERATED, SHARED};
 use super::{Kind, System, SystemInfo};
@@ -140,37 +140,47 @@ impl Bench<'_> {
     pub(crate) async fn work(&self, work: Workload) -> Result<Measurement, PeerError> {
         let (clients, in_flight) = self.ours.signed.saturation();
         let signing = self.ours.signed.arguments();
+        let saturating = [("--clients", clients), ("--in-flight", in_flight)];
+        let measured = self.plan.duration_of(work);
         let answer = match work {
-            Workload::Saturated => {
-                self.run(&[("--clients", clients), ("--in-flight", in_flight)], signing).await
+            Workload::Saturated => self.run(measured, &saturating, signing).await,
+            Workload::Sustained { keys } => {
+                let keys = ["--keys", keys.name()];
+                self.run(measured, &saturating, &[signing, keys.as_slice()].concat()).await
             }
             Workload::Writes { clients, in_flight } => {
-                self.run(&[("--clients", clients), ("--in-flight", in_flight)], signing).await
+                self.run(measured, &[("--clients", clients), ("--in-flight", in_flight)], signing).await
             }
             Workload::Offered { rate } => {
-                self.run(&[("--clients", clients), ("--rate", rate as usize)], signing).await
+                self.run(measured, &[("--clients", clients), ("--rate", rate as usize)], signing).await
             }
             Workload::Reads { readers, writers, reads } => {
                 let level = if reads == Reads::Latest { "latest" } else { "agreed" };
-                self.run(&[("--clients", writers), ("--readers", readers)], &["--reads", level]).await
+                self.run(measured, &[("--clients", writers), ("--readers", readers)], &["--reads", level])
+                    .await
             }
-            Workload::Failover => self.run(&[("--kill-leader", 1)], &[]).await,
+            Workload::Failover => self.run(measured, &[("--kill-leader", 1)], &[]).await,
         };
         Measurement::read(&answer?)
     }
 
-    async fn run(&self, numbers: &[(&str, usize)], words: &[&str]) -> Result<serde_json::Value, PeerError> {
+    async fn run(
+        &self,
+        measured: Duration,
+        numbers: &[(&str, usize)],
+        words: &[&str],
+    ) -> Result<serde_json::Value, PeerError> {
         let Self { program, ours, share, plan, folder } = *self;
         let mut command = supervised_command(program);
         command.args(["--output", "json", "bench", "--payload", &PAYLOAD_BYTES.to_string()]);
         command.args(["--mode", ours.trust.name(), "--replicas", &ours.members.to_string()]);
-        command.args(["--seconds", &plan.measured.as_secs().to_string()]);
+        command.args(["--seconds", &measured.as_secs().to_string()]);
         command.args(["--warm-up", &plan.warm_up.as_secs().to_string()]);
         command.args(["--port", &reserve_ports(ours.members).map_err(PeerError::Ports)?.to_string()]);
         command.args(share.map(|percent| format!("--share={percent}")));
         command.args(numbers.iter().map(|(name, number)| format!("{name}={number}"))).args(words);
         // Put its clusters on the same disk as those of the other systems.
         command.env("TMPDIR", folder);
-        parsed(&output_of(program, command, folder, plan.warm_up + plan.measured + OVERRUN_MAX).await?)
+        parsed(&output_of(program, command, folder, plan.warm_up + measured + OVERRUN_MAX).await?)
     }
 }

@@ -120,5 +120,8 @@ impl HonestLoad {
 
 async fn signed_up(committee: &CommitteeFile, clients: usize) -> Result<Vec<Worker>, BenchError> {
     let options = Options { clients, connections: Options::connections_for(clients), ..Options::default() };
-    workers(committee, &options, &Payloads::new(&options)?, true).await
+    let mut workers = workers(committee, &options, &Payloads::new(&options)?, true).await?;
+    // An overload must be signed ahead, so the loads that it is compared with sign in the same way.
+    workers.iter_mut().for_each(|worker| worker.sign_ahead(0));
+    Ok(workers)
 }

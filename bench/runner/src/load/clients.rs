@@ -8,7 +8,7 @@ use crate::options::Options;
 use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, Outcome, SessionKey, Submission};
 use outvote_crypto::{KeyPair, Keyring, sign_request};
 use outvote_kv::KvAnswer;
-use outvote_types::{BoundedVec, Domain, Nonce, Request, RequestBody};
+use outvote_types::{BoundedVec, Domain, Nonce, Operation, Request, RequestBody};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -83,7 +83,8 @@ pub(crate) struct Worker {
     made: u64,
     operations: usize,
     payloads: Payloads,
-    signed_ahead: VecDeque<Request>,
+    /// The requests that the worker has signed itself, or `None` if it leaves that to its client.
+    signed_ahead: Option<VecDeque<Request>>,
 }
 
 /// Creates the workers. If `whole` is set, it first waits until every replica is reachable.
@@ -113,7 +114,7 @@ pub(crate) async fn workers(
                 made: 0,
                 operations: options.signatures.operations(),
                 payloads: payloads.clone(),
-                signed_ahead: VecDeque::new(),
+                signed_ahead: None,
             });
         }
     }
@@ -121,25 +122,37 @@ pub(crate) async fn workers(
 }
 
 impl Worker {
-    fn sign_next(&mut self) -> Request {
+    fn next_operations(&mut self) -> Vec<Operation> {
         let first = self.made;
         self.made += self.operations as u64;
         let number = self.number as u64;
-        let operations = (first..self.made).map(|created| self.payloads.operation(number, created)).collect();
+        (first..self.made).map(|created| self.payloads.operation(number, created)).collect()
+    }
+
+    fn sign_next(&mut self) -> Request {
         let session = self.key.public_key();
-        let operations = BoundedVec::truncated(operations);
+        let operations = BoundedVec::truncated(self.next_operations());
         let request =
             sign_request(&*self.key, &self.domain, RequestBody { session, nonce: self.nonce, operations });
         self.nonce = self.nonce.next();
         request
     }
 
-    /// Signs the next `count` requests now, instead of when they start.
+    /// Signs the next `count` requests now. The worker then also signs all later ones itself,
+    /// because it has chosen the nonces. Call this before its first request.
     pub(crate) fn sign_ahead(&mut self, count: usize) {
-        for _ in 0..count {
-            let request = self.sign_next();
-            self.signed_ahead.push_back(request);
-        }
+        let requests: Vec<Request> = (0..count).map(|_| self.sign_next()).collect();
+        self.signed_ahead.get_or_insert_default().extend(requests);
+    }
+
+    fn start(&mut self) -> Submission {
+        let Some(signed_ahead) = &mut self.signed_ahead else {
+            // This is what `Client::submit` does, so the load pays for all that a user's request does.
+            let operations = self.next_operations();
+            return self.client.start(operations);
+        };
+        let request = signed_ahead.pop_front().unwrap_or_else(|| self.sign_next());
+        self.client.start_signed(request)
     }
 
     /// Starts the next request, and returns a future that awaits and records its outcome.
@@ -148,10 +161,9 @@ impl Worker {
         intended: Instant,
         recorder: Arc<Recorder>,
     ) -> impl Future<Output = Result<(), BenchError>> + Send + use<> {
-        let request = self.signed_ahead.pop_front().unwrap_or_else(|| self.sign_next());
         let client = self.client.clone();
         let number = self.number;
-        let submission = client.start_signed(request);
+        let submission = self.start();
         async move {
             match outcome(&client, submission, || recorder.deadline_passed()).await? {
                 Outcome::Committed(committed) => {

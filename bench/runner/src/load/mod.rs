@@ -1,10 +1,11 @@
 //! The load generator: clients that submit requests, each with its own key, session and counter.
 //!
-//! `loops` drives closed and open loops, and `recorder` stores the results. Neither depends on
-//! Outvote, because `bench/peer-drivers` compiles the same two files to benchmark other systems.
+//! `keys` chooses the keys, `loops` drives closed and open loops, and `recorder` stores the
+//! results. None depends on Outvote, because `bench/peer-drivers` compiles the same three files.
 //! `payloads` builds operations, `clients` submits them, `callers` leaves their batching to the
 //! client library, `readers` sends queries, and `watchers` watches them.
 
+pub mod keys;
 pub mod loops;
 pub mod recorder;
 

@@ -1,5 +1,6 @@
 //! Builds key-value operations that have an exact size, or that use the lines of a file as values.
 
+use super::keys::{KeySource, mix};
 use crate::error::BenchError;
 use crate::options::{Options, PAYLOAD_MIN};
 use outvote_kv::KvOperation;
@@ -7,15 +8,14 @@ use outvote_types::{Blob, Operation};
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::sync::Arc;
 
-/// The number of keys that the load writes. It makes collisions rare and keeps the state small.
-const KEYS: u64 = 16_384;
 /// The maximum number of bytes read from a data file.
 const DATA_BYTES_MAX: u64 = 256 << 20;
 
-/// Generates operations deterministically.
+/// Generates operations. Only new keys depend on the order of the calls.
 #[derive(Clone, Debug)]
 pub struct Payloads {
     bytes: usize,
+    keys: KeySource,
     lines: Arc<Vec<Vec<u8>>>,
 }
 
@@ -43,7 +43,7 @@ impl Payloads {
                 )));
             }
         }
-        Ok(Self { bytes: options.payload_bytes, lines: Arc::new(lines) })
+        Ok(Self { bytes: options.payload_bytes, keys: KeySource::new(options.keys), lines: Arc::new(lines) })
     }
 
     /// The `number`-th operation of the client.
@@ -58,7 +58,7 @@ impl Payloads {
     /// Returns the bytes of the client's `number`-th operation.
     pub(super) fn command(&self, client: u64, number: u64) -> Vec<u8> {
         let mixed = mix(client << 32 ^ number);
-        let key = (mixed % KEYS).to_be_bytes().to_vec();
+        let key = self.keys.key(mixed).to_be_bytes().to_vec();
         let value = match self.lines.len() as u64 {
             0 => filler(mixed, self.bytes.saturating_sub(PAYLOAD_MIN)),
             // Each client starts at its own line, and continues through the file in order.
@@ -86,12 +86,4 @@ pub(super) fn filler(mut state: u64, count: usize) -> Vec<u8> {
     }
     bytes.truncate(count);
     bytes
-}
-
-/// SplitMix64's step: no randomness is needed, only variety.
-pub(super) const fn mix(state: u64) -> u64 {
-    let z = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    z ^ (z >> 31)
 }

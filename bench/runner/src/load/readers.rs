@@ -2,7 +2,8 @@
 //! beforehand.
 
 use super::clients::{connect, open_sessions, outcome, reach_all};
-use super::payloads::{filler, mix};
+use super::keys::mix;
+use super::payloads::filler;
 use super::recorder::Recorder;
 use crate::error::BenchError;
 use crate::options::PAYLOAD_MIN;

@@ -176,6 +176,7 @@ fn report(
         n,
         mode: cluster.files.committee.committee.mode.name(),
         payload_bytes: payloads.mean_bytes(),
+        keys: options.keys.name(),
         batch_max: options.batch_max.unwrap_or(DEFAULT_BATCH),
         batch_is_fixed: options.batch_max.is_some(),
         batch_mean: counted.batch,

@@ -23,6 +23,8 @@ pub struct ThroughputReport {
     pub mode: &'static str,
     /// Bytes of an operation.
     pub payload_bytes: usize,
+    /// `fixed`, `random` or `growing`.
+    pub keys: &'static str,
     /// Requests that make a batch.
     pub batch_max: usize,
     /// Whether `batch_max` is a hard limit. Otherwise batches grow under load.

@@ -1,6 +1,7 @@
 //! Tests the building blocks of a measurement, such as payloads, the recorder and CPU counters.
 
 use outvote_bench::load::Payloads;
+use outvote_bench::load::keys::Keys;
 use outvote_bench::load::loops::pause;
 use outvote_bench::load::recorder::Recorder;
 use outvote_bench::{Breakdown, Cost, HostRates, Options, Signatures, Workload};
@@ -27,6 +28,24 @@ fn an_operation_has_exactly_the_requested_size() {
         decode::<KvOperation>(&operation.payload).expect("an operation of the application");
         assert_eq!(operation, payloads.operation(3, 7), "the same numbers give the same operation");
         assert_ne!(payloads.operation(3, 8), payloads.operation(4, 8));
+    }
+}
+
+#[test]
+fn new_keys_are_never_repeated_and_only_growing_ones_ascend() {
+    for (keys, are_new, ascend) in
+        [(Keys::Fixed, false, false), (Keys::Random, true, false), (Keys::Growing, true, true)]
+    {
+        let payloads =
+            Payloads::new(&Options { payload_bytes: 17, keys, ..Options::default() }).expect("payloads");
+        // Each client has its own clone.
+        let key = |write: u64| match decode(&payloads.clone().operation(write % 4, write / 4).payload) {
+            Ok(KvOperation::Put { key, .. }) => key,
+            other => panic!("not a write: {other:?}"),
+        };
+        let written: Vec<_> = (0..20_000).map(key).collect();
+        let distinct = written.iter().collect::<std::collections::BTreeSet<_>>().len();
+        assert_eq!((distinct == written.len(), written.is_sorted()), (are_new, ascend), "{keys:?}");
     }
 }
 

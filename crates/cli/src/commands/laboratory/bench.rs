@@ -1,12 +1,14 @@
 //! `outvote bench`: measures a cluster of real processes in a temporary folder.
 
 use super::TempDir;
+use crate::application::App;
 use crate::connection::{multi_thread_runtime, runtime};
 use crate::failure::{Failure, STOPPED};
 use crate::output::{Output, note};
 use clap::{Args, ValueEnum};
 use outvote::KeyPair;
 use outvote_bench::library::{self, watched_scan};
+use outvote_bench::load::keys::Keys;
 use outvote_bench::load::{ReadCall, idle_watches};
 use outvote_bench::{
     BenchError, ChatOperations, LeaderFault, Options, PagesPlan, ReadsPlan, Signatures, SignedPart, reclaim,
@@ -53,6 +55,13 @@ pub(crate) struct Bench {
     /// The size of each operation in bytes.
     #[arg(long, default_value_t = 256)]
     payload: usize,
+    /// The keys that are written: `fixed` overwrites 16,384 keys, while `random` and `growing` write
+    /// a new key each time, in random or ascending order.
+    #[arg(long, default_value = "fixed")]
+    keys: Keys,
+    /// Measures a public application instead of a private one.
+    #[arg(long, conflicts_with_all = ["pages", "library", "watched_scan", "upload", "reclaim"])]
+    public: bool,
     /// The number of writing clients, each with its own signing key. Defaults to 64, or to none
     /// with --readers.
     #[arg(long)]
@@ -254,6 +263,14 @@ impl Bench {
         done
     }
 
+    const fn application(&self) -> App {
+        match (self.pages, self.public) {
+            (Some(_), _) => App::Chat,
+            (None, true) => App::PublicKv,
+            (None, false) => App::Kv,
+        }
+    }
+
     fn replica_count(&self) -> usize {
         self.replicas.unwrap_or(self.mode.default_replicas())
     }
@@ -286,6 +303,7 @@ impl Bench {
         let clients = self.writers().unwrap_or(CLIENTS);
         Options {
             payload_bytes: self.payload,
+            keys: self.keys,
             clients,
             in_flight: self.in_flight,
             connections: self.connections.unwrap_or_else(|| Options::connections_for(clients)),
@@ -336,7 +354,7 @@ impl Bench {
         if !is_default {
             files.set_all(&options.settings()).map_err(failure_of)?;
         }
-        let app = if self.pages.is_some() { "chat" } else { outvote_bench::PublicKv::NAME };
+        let app = self.application().word();
         let mut cluster =
             Cluster::start_with_cpu_limit(&program, app, files, self.share).map_err(failure_of)?;
         let progress: &(dyn Fn(&str) + Sync) = &note;
