@@ -96,8 +96,8 @@ impl DialRequester {
             let request_callback = async {
                 if !self.shared.is_up(self.peer) {
                     self.shared.connector.turn(self.shared.link_key(self.peer)).await;
-                    let other = (&self.side, self.ours);
-                    let callback_requested = call(&self.shared, self.peer, Class::CallbackRequest, other);
+                    let callback_requested =
+                        call(&self.shared, self.peer, Class::CallbackRequest, &self.side, self.ours);
                     match tokio::time::timeout(limits.handshake_timeout, callback_requested).await {
                         Ok(Ok(_)) => {}
                         // Log only at debug level, because the dialling peer reports connection

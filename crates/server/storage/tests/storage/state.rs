@@ -33,19 +33,19 @@ fn a_committed_batch_can_be_read_back() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let mut store = StateStore::open(&path, options()).unwrap();
-    store.commit([set("rooms", b"a", b"1"), set("names", b"a", b"2"), set("rooms", b"b", b"")]).unwrap();
+    store.commit([set("tools", b"a", b"1"), set("names", b"a", b"2"), set("tools", b"b", b"")]).unwrap();
     store
         .commit([
-            Change { table: "rooms", key: b"a", value: None },
-            set("rooms", b"c", b"x"),
-            set("rooms", b"c", b"y"),
+            Change { table: "tools", key: b"a", value: None },
+            set("tools", b"c", b"x"),
+            set("tools", b"c", b"y"),
         ])
         .unwrap();
     drop(store);
     let store = StateStore::open(&path, options()).unwrap();
-    assert_eq!(store.get("rooms", b"a").unwrap(), None);
-    assert_eq!(store.get("rooms", b"b").unwrap(), Some(Vec::new()));
-    assert_eq!(store.get("rooms", b"c").unwrap(), Some(b"y".to_vec()));
+    assert_eq!(store.get("tools", b"a").unwrap(), None);
+    assert_eq!(store.get("tools", b"b").unwrap(), Some(Vec::new()));
+    assert_eq!(store.get("tools", b"c").unwrap(), Some(b"y".to_vec()));
     assert_eq!(store.get("names", b"a").unwrap(), Some(b"2".to_vec()));
     assert_eq!(store.get("never written", b"a").unwrap(), None);
 }
@@ -245,12 +245,12 @@ fn a_savepoint_is_restored_completely_even_after_a_restart() {
     let mut store = StateStore::open(&path, options()).unwrap();
     assert!(!store.has_savepoint().unwrap());
     assert!(!store.restore_savepoint().unwrap(), "there is nothing to go back to");
-    store.commit([set("rooms", b"a", b"1"), set("rooms", b"b", b"2")]).unwrap();
+    store.commit([set("tools", b"a", b"1"), set("tools", b"b", b"2")]).unwrap();
     store.set_savepoint().unwrap();
     store
         .commit([
-            Change { table: "rooms", key: b"a", value: None },
-            set("rooms", b"b", b"3"),
+            Change { table: "tools", key: b"a", value: None },
+            set("tools", b"b", b"3"),
             set("names", b"x", b""),
         ])
         .unwrap();
@@ -259,22 +259,22 @@ fn a_savepoint_is_restored_completely_even_after_a_restart() {
     assert!(store.has_savepoint().unwrap(), "a mark outlives the process");
     let now = store.snapshot().unwrap();
     assert!(store.restore_savepoint().unwrap());
-    assert_eq!(now.get("rooms", b"b").unwrap(), Some(b"3".to_vec()), "a snapshot stays what it was");
+    assert_eq!(now.get("tools", b"b").unwrap(), Some(b"3".to_vec()), "a snapshot stays what it was");
     drop(now);
     for _ in 0..2 {
         assert!(!store.has_savepoint().unwrap(), "once is enough");
-        assert_eq!(store.get("rooms", b"a").unwrap(), Some(b"1".to_vec()));
-        assert_eq!(store.get("rooms", b"b").unwrap(), Some(b"2".to_vec()));
+        assert_eq!(store.get("tools", b"a").unwrap(), Some(b"1".to_vec()));
+        assert_eq!(store.get("tools", b"b").unwrap(), Some(b"2".to_vec()));
         assert_eq!(store.get("names", b"x").unwrap(), None);
         drop(store);
         store = StateStore::open(&path, options()).unwrap();
     }
     store.set_savepoint().unwrap();
-    store.commit([set("rooms", b"a", b"4")]).unwrap();
+    store.commit([set("tools", b"a", b"4")]).unwrap();
     store.set_savepoint().unwrap();
     store.delete_savepoint().unwrap();
     assert!(!store.restore_savepoint().unwrap(), "a later mark took the first one's place and is forgotten");
-    assert_eq!(store.get("rooms", b"a").unwrap(), Some(b"4".to_vec()));
+    assert_eq!(store.get("tools", b"a").unwrap(), Some(b"4".to_vec()));
 }
 
 // C15
@@ -284,17 +284,17 @@ fn the_older_of_two_savepoints_is_restored_until_the_later_replaces_it() {
         let disk = shared(SimDisk::new());
         let mut store = on(&disk).unwrap();
         for value in [b"1", b"2"] {
-            store.commit([set("rooms", b"a", value)]).unwrap();
+            store.commit([set("tools", b"a", value)]).unwrap();
             store.add_savepoint().unwrap();
         }
-        store.commit([set("rooms", b"a", b"3")]).unwrap();
+        store.commit([set("tools", b"a", b"3")]).unwrap();
         if is_replaced {
             store.keep_latest_savepoint().unwrap();
         }
         drop(store);
         assert!(on(&disk).unwrap().restore_savepoint().unwrap());
         let store = on(&disk).unwrap();
-        assert_eq!(store.get("rooms", b"a").unwrap(), Some(expected.to_vec()));
+        assert_eq!(store.get("tools", b"a").unwrap(), Some(expected.to_vec()));
         assert!(!store.has_savepoint().unwrap());
     }
 }
