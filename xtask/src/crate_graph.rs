@@ -12,6 +12,8 @@ pub struct Package {
     pub is_own: bool,
     /// The names of its normal dependencies.
     pub depends_on: Vec<String>,
+    /// The names of the dependencies that its manifest declares as optional.
+    pub optional: Vec<String>,
 }
 
 /// Describes every dependency that the table does not allow.
@@ -46,8 +48,13 @@ fn violations_of(row: &Row, package: &Package, graph: &BTreeMap<&str, &Package>)
                 .push(format!("{} depends on {name}; the table in xtask/src/layers.rs forbids it", row.name));
         }
     }
+    for name in row.behind_feature.iter().filter(|name| !package.optional.iter().any(|one| one == *name)) {
+        found.push(format!("{} may depend on {name} only with `optional = true`", row.name));
+    }
+    let mut plain = package.clone();
+    plain.depends_on.retain(|name| !row.behind_feature.contains(&name.as_str()));
     for forbidden in row.must_not_reach {
-        if let Some(path) = path_to(package, forbidden, graph) {
+        if let Some(path) = path_to(&plain, forbidden, graph) {
             found.push(format!("{} must not reach {forbidden}, but does: {}", row.name, path.join(" -> ")));
         }
     }

@@ -13,15 +13,21 @@ pub struct Row {
     pub allowed_external: Option<&'static [&'static str]>,
     /// The crates, ours or third-party, that it must not depend on even transitively.
     pub must_not_reach: &'static [&'static str],
+    /// The direct dependencies that must be optional. `must_not_reach` ignores paths through them.
+    pub behind_feature: &'static [&'static str],
 }
 
 const fn row(name: &'static str, allowed_internal: &'static [&'static str]) -> Row {
-    Row { name, allowed_internal, allowed_external: None, must_not_reach: &[] }
+    Row { name, allowed_internal, allowed_external: None, must_not_reach: &[], behind_feature: &[] }
 }
 
 impl Row {
     const fn only_external(self, allowed: &'static [&'static str]) -> Self {
         Self { allowed_external: Some(allowed), ..self }
+    }
+
+    const fn behind_feature(self, behind_feature: &'static [&'static str]) -> Self {
+        Self { behind_feature, ..self }
     }
 
     const fn never(self, must_not_reach: &'static [&'static str]) -> Self {
@@ -123,7 +129,8 @@ pub(crate) const TABLE: &[Row] = &[
     // It runs inside the compiler of every user, so it must build quickly.
     row(MACROS, &[]).only_external(&["sha2"]),
     // A client-only program must not build the server, HTTP or the database.
-    row(SDK, &[UTIL, TYPES, CRYPTO, APPLICATION, LEDGER, CLIENT, BLOBS, MACROS])
+    row(SDK, &[UTIL, TYPES, CRYPTO, APPLICATION, LEDGER, CLIENT, CLIENT_DIR, BLOBS, MACROS])
+        .behind_feature(&[CLIENT_DIR])
         .never(&[PROTOCOL, NODE, STORAGE, "axum", "hyper", "redb"]),
     row(
         NODE,
@@ -181,8 +188,8 @@ pub(crate) const TABLE: &[Row] = &[
     // It tests the feed as a user's program would use it.
     row("outvote-copier", &[OUTVOTE]).never(&[SIM]),
     // Bots and other programs use it, so it must not depend on the server or the command line.
-    row(CHAT_CLIENT, &[UTIL, SDK, CLIENT_DIR, CHAT_CORE]).never(&[NODE, OUTVOTE, "clap"]),
-    row(TERMINAL, &[UTIL, OUTVOTE, TEXT, CLIENT_DIR, OPERATOR, CHAT, CHAT_CLIENT]).never(&[SIM, BENCH]),
+    row(CHAT_CLIENT, &[UTIL, SDK, CHAT_CORE]).never(&[NODE, OUTVOTE, "clap"]),
+    row(TERMINAL, &[UTIL, OUTVOTE, TEXT, SDK, OPERATOR, CHAT, CHAT_CLIENT]).never(&[SIM, BENCH]),
     row("outvote-cli", PROGRAM),
     // The `outvote` program with the testing and benchmark commands included.
     row("outvote-laboratory", PROGRAM),

@@ -72,7 +72,14 @@ fn host(tree: &Tree) -> Result<String, String> {
 
 fn read(value: &Value) -> Option<Vec<Package>> {
     let mut names = BTreeMap::new();
+    let mut optional = BTreeMap::<_, Vec<String>>::new();
     for package in value.get("packages")?.as_array()? {
+        for dependency in package.get("dependencies")?.as_array()? {
+            if dependency.get("optional")?.as_bool()? {
+                let name = dependency.get("name")?.as_str()?;
+                optional.entry(package.get("id")?.as_str()?).or_default().push(name.to_owned());
+            }
+        }
         names.insert(package.get("id")?.as_str()?, package.get("name")?.as_str()?);
     }
     let own: Vec<&str> =
@@ -88,7 +95,12 @@ fn read(value: &Value) -> Option<Vec<Package>> {
                 depends_on.push((*names.get(dependency.get("pkg")?.as_str()?)?).to_owned());
             }
         }
-        packages.push(Package { name: (*names.get(id)?).to_owned(), is_own: own.contains(&id), depends_on });
+        packages.push(Package {
+            name: (*names.get(id)?).to_owned(),
+            is_own: own.contains(&id),
+            depends_on,
+            optional: optional.remove(id).unwrap_or_default(),
+        });
     }
     Some(packages)
 }

@@ -1,7 +1,8 @@
 //! Parses the command line, with the default directory that suits each command.
 
-use crate::home_dir::{default_client_home, default_replica_home, default_restore_home};
+use crate::home_dir::{default_replica_home, default_restore_home};
 use clap::{Arg, Command, Error, FromArgMatches};
+use outvote_chat_terminal::default_client_home;
 use outvote_operator::arguments::prepared;
 use std::ffi::OsString;
 

@@ -4,14 +4,13 @@ use crate::application::App;
 use clap::Args;
 use outvote::committee::Member;
 use outvote::replica::Network;
-use outvote::{Application, Node, NodeDir, NodeHandle};
+use outvote::{Application, CommitteeFile, Node, NodeDir, NodeHandle};
 use outvote_chat::terminal::escape_name;
 use outvote_node::ReplicaFile;
 use outvote_operator::commands::Commands;
-use outvote_operator::common::address::{addresses_for_link, anchor_for_link};
+use outvote_operator::common::discovery::ClusterLocator;
 use outvote_operator::common::failure::Failure;
 use outvote_operator::common::home_dir::HomeDir;
-use outvote_operator::common::identities::Identities;
 use outvote_operator::common::output::Output;
 use outvote_operator::common::web_address::{is_local, local_url};
 use outvote_operator::hooks::{Hooks, Invitation, InvitationFuture};
@@ -22,6 +21,11 @@ use std::sync::Arc;
 /// Browsers store keys by web address, so they lose access when that address stops answering.
 const BROWSER_KEYS: &str = "Anyone who uses the web app at this machine's address loses their name and rooms when it \
     stops, unless they first link a device at another machine or save a recovery code";
+const USER_KEYS: &str = "It includes the keys of this directory's users who have not saved a recovery code, \
+    because they have no other way in. Those keys open their encrypted conversations. Later backups leave out each \
+    user who has run `outvote chat devices code`.";
+const NO_USER_KEYS: &str = "It has no keys of users. After a restore, anybody who used the command-line client in \
+    this directory runs `outvote chat recover` with their recovery code.";
 
 /// The `--app` option of `gather`, `start` and `testnet`.
 #[derive(Clone, Copy, Debug, Default, Args)]
@@ -76,12 +80,12 @@ impl Hooks for AppOption {
             App::of_home(handle.home(), self.app).ok().filter(|app| *app == App::Chat)?;
             let invitation = outvote_chat::owner_link(handle).await?;
             let file = handle.committee();
-            let replicas = addresses_for_link(file, Some(own.consensus_key));
+            let locator = ClusterLocator::of(file, Some(own.consensus_key));
             // A browser stores a user's key per address, so the owner should start at the public
             // one.
             let public = outvote_node::public_url(network, file.address(handle.me()).unwrap_or_default());
             let url = public.unwrap_or_else(|| local_url(network.http));
-            let link = invitation.link_with_hints(&url, "", &replicas, &anchor_for_link(file));
+            let link = invitation.link_with_hints(&url, "", &locator.replicas, &locator.hints);
             let place = if is_local(&link) { " on this machine" } else { "" };
             Some(Invitation {
                 secret: format!(
@@ -94,6 +98,14 @@ impl Hooks for AppOption {
                 ),
             })
         })
+    }
+
+    fn joining_advice(&self, home: &NodeDir, file: &CommitteeFile) -> Option<String> {
+        Some(crate::phones::advice(home, file))
+    }
+
+    fn backup_advice(&self, has_user_keys: bool) -> String {
+        if has_user_keys { USER_KEYS } else { NO_USER_KEYS }.into()
     }
 
     fn restore_advice(&self, home: &Path) -> Option<String> {
@@ -109,7 +121,7 @@ impl Hooks for AppOption {
     }
 
     fn retirement_advice(&self, home: &Path) -> String {
-        let names = Identities::of(&HomeDir::new(home)).names();
+        let names = HomeDir::new(home).dir().identities().names();
         let names: Vec<String> = names.iter().map(|name| escape_name(name).to_string()).collect();
         let directory = if names.is_empty() {
             "Its directory holds no chat keys, and can be deleted afterwards".into()

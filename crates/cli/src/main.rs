@@ -11,13 +11,14 @@ mod command_line;
 mod commands;
 mod hooks;
 mod http_probe;
+mod phones;
+mod text_arguments;
 
 use clap::error::ErrorKind;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use output::Output;
 use outvote_operator::common::{
-    address, cluster_report, connection, failure, files, home_dir, identities, output, sending,
-    text_arguments,
+    address, cluster_report, connection, failure, files, home_dir, output, sending,
 };
 use std::ffi::OsString;
 use std::process::ExitCode;

@@ -5,6 +5,7 @@ mod faults;
 #[allow(dead_code, reason = "the example's `main` would parse the test harness's arguments")]
 #[path = "../examples/guestbook.rs"]
 mod guestbook;
+mod own_commands;
 mod types;
 mod web;
 

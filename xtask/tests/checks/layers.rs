@@ -3,12 +3,25 @@
 use xtask::{Package, Row, violations};
 
 const TABLE: &[Row] = &[
-    Row { name: "low", allowed_internal: &[], allowed_external: Some(&["hash"]), must_not_reach: &["clock"] },
-    Row { name: "high", allowed_internal: &["low"], allowed_external: None, must_not_reach: &["socket"] },
+    Row {
+        name: "low",
+        allowed_internal: &[],
+        allowed_external: Some(&["hash"]),
+        must_not_reach: &["clock"],
+        behind_feature: &[],
+    },
+    Row {
+        name: "high",
+        allowed_internal: &["low"],
+        allowed_external: None,
+        must_not_reach: &["socket"],
+        behind_feature: &[],
+    },
 ];
 
 fn package(name: &str, is_own: bool, depends_on: &[&str]) -> Package {
     Package {
+        optional: Vec::new(),
         name: name.to_owned(),
         is_own,
         depends_on: depends_on.iter().map(|&name| name.to_owned()).collect(),
@@ -71,4 +84,13 @@ fn a_dependency_cycle_does_not_hang_the_check() {
         package("hash", false, &["hash", "low"]),
     ];
     assert_eq!(violations(TABLE, &packages), Vec::<String>::new());
+}
+
+#[test]
+fn a_dependency_behind_a_feature_may_reach_more_but_must_be_optional() {
+    let table = [Row { behind_feature: &["http"], allowed_internal: &[], ..TABLE[1] }];
+    let mut packages = [package("high", true, &["http"]), package("http", false, &["socket"])];
+    assert_eq!(violations(&table, &packages), ["high may depend on http only with `optional = true`"]);
+    packages[0].optional.push("http".into());
+    assert!(violations(&table, &packages).is_empty());
 }

@@ -5,8 +5,8 @@
 
 use outvote_chat_core::devices::DeviceRefusal;
 use outvote_chat_core::{Refusal, explain_rejection};
-use outvote_client_dir::Error as DirError;
 use outvote_sdk::client::{ClientError, OutboxError};
+use outvote_sdk::unstable::directory::Error as DirError;
 use std::fmt;
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -282,6 +282,13 @@ impl From<DirError> for Error {
         };
         if let DirError::Rejected { code, reason } = &mut error {
             *reason = explain_rejection(code, reason);
+        }
+        // An invitation link leads to a chat, and its recipient has never heard of a cluster.
+        if let DirError::Discovery { summary, problems } = &mut error {
+            for text in problems.iter_mut().chain([summary]) {
+                *text =
+                    text.replace("this cluster", "this chat").replace("different cluster", "different chat");
+            }
         }
         Self { kind, cause: Cause::Directory(Box::new(error)), remedy: None }
     }

@@ -64,6 +64,7 @@ pub mod internal {
     pub use crate::rooms::profiles::picture_too_large;
     pub use crate::rooms::readers::RoomMarks;
     pub use crate::session::mark_sender::Reading;
+    pub use crate::store::file_names::{IMPORT_FOLDER, UNSENT};
 }
 
 pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room, VoteEvent};

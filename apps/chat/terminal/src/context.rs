@@ -1,6 +1,7 @@
 //! The chat session of a command, and the way in which it reports to the terminal.
 
 use crate::error::{CommandError, REPLACE_ROOM_HINT, SUCCESSOR_HINT};
+use crate::home::default_client_home;
 use crate::output::CommandOutput;
 use crate::pending::{describe_outbox_outcome, describe_queue_outcome};
 use clap::Args;
@@ -13,12 +14,10 @@ use outvote_chat::{ChatAnswer, ChatOperation, EntryView};
 use outvote_chat_client::rooms::{Progress, RoomNames};
 use outvote_chat_client::session::{ChatSession, Frontend, Reader};
 use outvote_chat_client::{Error, Notice};
-use outvote_client_dir::ClientDir;
-use outvote_operator::common::home_dir::{HomeDir, default_client_home};
-use outvote_operator::common::output::{Output, note};
-use outvote_operator::common::progress::bar;
-use outvote_operator::common::sending::with_timeout;
-use outvote_operator::common::web_address;
+use outvote_operator::unstable::commands::{HomeDir, write_deadline};
+use outvote_operator::unstable::console::{Output, bar, note};
+use outvote_operator::unstable::links;
+use outvote_sdk::unstable::directory::ClientDir;
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdout};
 use std::ops::Deref;
@@ -124,15 +123,20 @@ impl CommandContext {
     /// the wrong place.
     pub(crate) fn folder_for_keys(&self) -> Result<&HomeDir, CommandError> {
         self.folder.committee()?;
-        if self.is_folder_assumed {
-            self.folder.check_unambiguous()?;
+        if self.is_folder_assumed
+            && let Some(hint) = self.folder.ambiguity_hint()?
+        {
+            return Err(CommandError::usage(format!(
+                "there is more than one chat in the current directory, so it is unclear which chat the new \
+                 user key is for. {hint}"
+            )));
         }
         Ok(&self.folder)
     }
 
     /// Returns the URL of the web app that links made here lead to, if one is known.
     pub(crate) fn web_address(&self) -> Result<Option<String>, CommandError> {
-        Ok(web_address::of_home(&self.folder)?)
+        Ok(links::web_address(&self.folder)?)
     }
 
     /// Sends the outcomes of earlier pending requests to `listener` instead of standard error.
@@ -265,13 +269,7 @@ impl Frontend for TerminalFrontend {
     }
 
     fn write_deadline(&self) -> Pin<Box<dyn Future<Output = ()> + Send>> {
-        Box::pin(async {
-            // Only the delay and its note are needed, because the session builds the error.
-            let _ = with_timeout::<()>(std::future::pending(), async {
-                CommandError::pending("timed out").into()
-            })
-            .await;
-        })
+        Box::pin(write_deadline())
     }
 
     fn replica_key(&self, directory: &ClientDir, committee: &Committee) -> Option<KeyPair> {

@@ -1,13 +1,13 @@
 //! The error type of the chat's commands. It gives the chat client's errors their exit codes, and
 //! adds advice that names commands and flags.
 
+use crate::home::client_home;
 use outvote::client::ClientError;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::{Error, ErrorKind, Remedy};
-use outvote_client_dir::Error as DirError;
-use outvote_operator::common::failure::{Failure, USAGE};
-use outvote_operator::common::home_dir::HomeDir;
+use outvote_operator::unstable::commands::Failure;
+use outvote_sdk::unstable::directory::Error as DirError;
 use outvote_util::shell::shell_word;
 use std::fmt;
 use std::fmt::Display;
@@ -51,7 +51,7 @@ impl CommandError {
     }
 
     pub(crate) fn is_usage_error(&self) -> bool {
-        self.failure.code() == USAGE
+        self.failure.is_usage()
     }
 
     pub(crate) fn is_rejection(&self) -> bool {
@@ -73,16 +73,7 @@ impl CommandError {
 
     /// Returns an error with the same exit code and another message.
     pub(crate) fn with_message(self, message: String) -> Self {
-        let failure = if self.is_usage_error() {
-            Failure::usage(message)
-        } else if self.is_rejection() {
-            Failure::rejected(message)
-        } else if self.is_pending() {
-            Failure::pending(message)
-        } else {
-            Failure::failed(message)
-        };
-        Self { failure, ..self }
+        Self { failure: self.failure.with_message(message), ..self }
     }
 
     /// Shows encrypted rooms by their local names instead of their IDs.
@@ -131,7 +122,7 @@ impl From<Error> for CommandError {
         let rejection = rejection.map(|(code, reason)| (code.to_owned(), reason.to_owned()));
         let error = match (error.into_source(), kind) {
             (Some(source), _) => Self {
-                failure: source.into(),
+                failure: with_advice(source),
                 rejection,
                 is_outage: matches!(kind, ErrorKind::Pending | ErrorKind::Unavailable),
             },
@@ -148,6 +139,20 @@ impl From<Error> for CommandError {
         let message = format!("{error}. {hint}");
         error.with_message(message)
     }
+}
+
+/// Converts a directory's error, and names the chat command that helps.
+fn with_advice(error: DirError) -> Failure {
+    let message = match &error {
+        DirError::Pending => format!("{error} (see `outvote chat history` or `outvote status`)"),
+        DirError::UnknownIdentity { name, .. } => {
+            format!("{error}. To create it, run `outvote chat register {}`", shell_word(name))
+        }
+        DirError::NoIdentity => format!("{error}. To create one, run `outvote chat register NAME`"),
+        DirError::AmbiguousIdentity { .. } => format!("{error}. Choose one with --as NAME"),
+        _ => return error.into(),
+    };
+    Failure::from(error).with_message(message)
 }
 
 /// Returns the command or flag that carries out a remedy.
@@ -191,7 +196,7 @@ fn hint(remedy: &Remedy) -> Option<String> {
 /// Says when a user's queued requests will be sent.
 pub(crate) fn queued_hint(directory: &Path, user: &str, is_default_user: bool) -> String {
     let mut command = "outvote chat send".to_string();
-    if directory != HomeDir::for_clients().path() {
+    if directory != client_home().path() {
         command.push_str(&format!(" --home {}", shell_word(directory)));
     }
     if !is_default_user {

@@ -4,6 +4,9 @@
 //! `outvote-chat-client`. Each module uses only those that are declared above it.
 
 // The foundation of every command.
+mod home;
+mod text_argument;
+
 mod error;
 
 mod old_receipts;
@@ -31,3 +34,5 @@ pub use commands::{FileWarning, OutgoingFile, Source};
 
 pub use cli::{Chat, check_link_matches, set_up_dir};
 pub use commands::SavedPoll;
+pub use home::{JOINED_HOME, client_home, default_client_home};
+pub use text_argument::TextArgument;

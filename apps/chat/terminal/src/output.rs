@@ -2,7 +2,7 @@
 
 use crate::error::CommandError;
 use outvote_chat::ChatAnswer;
-use outvote_operator::common::output::Output;
+use outvote_operator::unstable::console::Output;
 use serde_json::Value;
 
 /// A command's output, both as JSON and as text.

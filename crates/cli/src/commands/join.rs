@@ -3,10 +3,10 @@
 use crate::address::PublicAddress;
 use crate::connection::runtime;
 use crate::failure::Failure;
-use crate::home_dir::{HomeDir, JOINED_HOME};
+use crate::home_dir::HomeDir;
 use crate::output::{Output, note};
 use clap::Args;
-use outvote_chat_terminal::{Chat, set_up_dir};
+use outvote_chat_terminal::{Chat, JOINED_HOME, client_home, set_up_dir};
 use outvote_operator::overlay::RelayOptions;
 use outvote_util::shell::shell_word;
 use serde_json::json;
@@ -49,7 +49,7 @@ impl Join {
         let home_dir = HomeDir::new(self.home);
         let replicas: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
         runtime()?.block_on(set_up_dir(&home_dir, &link, &replicas, &self.relays, self.accept_successor))?;
-        let is_default = HomeDir::for_clients().home == home_dir.home;
+        let is_default = client_home().home == home_dir.home;
         let option =
             if is_default { String::new() } else { format!(" --home {}", shell_word(&home_dir.home)) };
         let directory = home_dir.home.display();

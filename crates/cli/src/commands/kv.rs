@@ -3,7 +3,6 @@
 use crate::connection::{connect, refused, runtime, settled};
 use crate::failure::Failure;
 use crate::home_dir::HomeDir;
-use crate::identities::Identities;
 use crate::output::{Output, note};
 use crate::sending::Sender;
 use clap::{Args, Subcommand};
@@ -108,7 +107,7 @@ impl Get {
 async fn write(home_dir: &HomeDir, operation: &KvOperation, output: Output) -> Result<(), Failure> {
     // Check for a cluster first, so that no key is created in a directory without one.
     home_dir.committee()?;
-    let (writer, is_new) = Identities::of(home_dir).load_or_create(WRITER)?;
+    let (writer, is_new) = home_dir.dir().identities().load_or_create(WRITER)?;
     let next_time = "your next `outvote kv put` or `outvote kv compare-and-set`".into();
     let on_outcome =
         |operation: &[u8], outcome: Option<&Outcome>| note(&describe_earlier_write(operation, outcome));

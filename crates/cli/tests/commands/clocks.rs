@@ -4,11 +4,11 @@ use crate::PROGRAM;
 use crate::door::get;
 use crate::gather::{Machine, token_on};
 use outvote_node::joining::{JoinToken, TokenKind};
-use outvote_operator::common::time_format::{DAY_US, now_us};
 use outvote_testkit::{
     PATIENCE, Running, Stage, cannot_be_done_here, chat_goes_on, clock_library, ended, free_ports, until,
     wait_for_quorum,
 };
+use outvote_util::clock::{DAY_US, now_us};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;

@@ -9,13 +9,13 @@ use outvote::{CommitteeFile, Digest, KeyPair, PublicKey};
 use outvote_chat::{Invitation, public_url};
 use outvote_operator::common::clock::corrected;
 use outvote_operator::common::home_dir::HomeDir;
-use outvote_operator::common::time_format::now_us;
 use outvote_session::chain_selection::Anchor;
 use outvote_session::handovers::{handovers_in, with_handovers};
 use outvote_testkit::{
     PATIENCE, Running, Stage, all_reach_each_other, cannot_be_done_here, clock_library, ended, free_ports,
     until, until_is,
 };
+use outvote_util::clock::now_us;
 use serde_json::{Value, json};
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};

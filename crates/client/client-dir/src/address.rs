@@ -1,8 +1,6 @@
 //! A replica's public address, in the `HOST:PORT` form that `committee.toml` uses.
 
 use outvote_client::CommitteeFile;
-use outvote_session::chain_selection::Anchor;
-use outvote_types::PublicKey;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 const EXPECTED_FORMAT: &str = "the address must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";
@@ -40,7 +38,7 @@ impl PublicAddress {
         let Some(host) = text.strip_prefix("https://") else { return Self::parse(text) };
         let host = host.trim_end_matches('/');
         Self::parse(host).or_else(|_| Self::parse(&format!("{host}:443"))).map_err(|_| {
-            "the URL must be https://HOST or https://HOST:PORT without a path, such as https://chat.example.org"
+            "the URL must be https://HOST or https://HOST:PORT without a path, such as https://app.example.org"
                 .into()
         })
     }
@@ -87,24 +85,6 @@ pub fn is_loopback_address(address: &str) -> bool {
 pub fn public_web_address<'a>(http: &'a str, address: &str) -> Option<&'a str> {
     let page = PublicAddress::parse(http).ok()?;
     (is_loopback_address(address) || !page.is_loopback()).then_some(http)
-}
-
-/// The members' addresses in the order in which an invitation link lists them: starting with the
-/// member that has the consensus key `own`, and without those that other machines cannot reach.
-pub fn addresses_for_link(file: &CommitteeFile, own: Option<PublicKey>) -> Vec<String> {
-    let position = file.committee.members.iter().position(|member| Some(member.consensus_key) == own);
-    let mut addresses = file.addresses.clone();
-    addresses.rotate_left(position.unwrap_or(0));
-    addresses.retain(|address| PublicAddress::parse(address).is_ok());
-    if !addresses.iter().all(|address| is_loopback_address(address)) {
-        addresses.retain(|address| !is_loopback_address(address));
-    }
-    addresses
-}
-
-/// H30: the hints with which an invitation link names the current committee.
-pub fn anchor_for_link(file: &CommitteeFile) -> Vec<String> {
-    Anchor::to_carry(&file.committee).map(Anchor::to_hint).into_iter().collect()
 }
 
 /// Returns a warning if a demo cluster has non-loopback addresses. Operators compare only the

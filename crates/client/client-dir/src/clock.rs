@@ -4,18 +4,13 @@
 //! that computed a deadline from a wrong local clock would make it too short or too long.
 
 use outvote_client::Client;
+use outvote_util::clock::now_us;
 use serde::Deserialize;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 /// How long to wait for a quorum of replicas to report their clocks.
 const TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Returns the local clock's time in microseconds since 1970.
-pub fn now_us() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
-}
 
 /// Returns the cluster's time in microseconds since 1970. Falls back to the local clock if at most
 /// `f` replicas respond.

@@ -18,29 +18,32 @@ const LOOPBACK_TIMEOUT: Duration = Duration::from_millis(100);
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Connects to the cluster that `dir` belongs to. If a `signer` is given, its session is opened
-/// too.
-pub async fn connect(dir: &ClientDir, signer: Option<SessionKey>) -> Result<Client, Error> {
-    let file = dir.committee()?;
-    let demo = file.committee.demo.then(|| file.addresses.clone());
-    let seen = seen::load(dir, &file);
-    let follows = following::may_follow(dir).await?;
-    let own_dir = dir.clone();
-    let builder = Client::builder(file).connector(dir.connector().clone());
-    let builder = builder.tunables(tunables()?).seen(seen).follow_changes(follows);
-    let builder = builder.on_change(move |latest| following::save_if_possible(&own_dir, latest));
-    let builder = match signer {
-        Some(signer) => builder.identity(signer),
-        None => builder,
-    };
-    match builder.connect().await {
-        // Say that the demo is stopped, instead of listing a connection error for each replica.
-        Err(ClientError::TooFewReachable { reached: 0, .. })
-            if demo.is_some_and(|all| are_all_stopped(&all)) =>
-        {
-            Err(Error::DemoStopped)
+impl ClientDir {
+    /// Connects to the directory's cluster. If a `signer` is given, its session is opened too.
+    ///
+    /// The client follows membership changes, and saves the new committee in the directory.
+    pub async fn connect(&self, signer: Option<SessionKey>) -> Result<Client, Error> {
+        let file = self.committee()?;
+        let demo = file.committee.demo.then(|| file.addresses.clone());
+        let seen = seen::load(self, &file);
+        let follows = following::may_follow(self).await?;
+        let own_dir = self.clone();
+        let builder = Client::builder(file).connector(self.connector().clone());
+        let builder = builder.tunables(tunables()?).seen(seen).follow_changes(follows);
+        let builder = builder.on_change(move |latest| following::save_if_possible(&own_dir, latest));
+        let builder = match signer {
+            Some(signer) => builder.identity(signer),
+            None => builder,
+        };
+        match builder.connect().await {
+            // Say that the demo is stopped, instead of listing a connection error for each replica.
+            Err(ClientError::TooFewReachable { reached: 0, .. })
+                if demo.is_some_and(|all| are_all_stopped(&all)) =>
+            {
+                Err(Error::DemoStopped)
+            }
+            done => Ok(done?),
         }
-        done => Ok(done?),
     }
 }
 

@@ -73,6 +73,13 @@ impl ClientDir {
         !self.is_for_replica && self.path.join(ReplicaFile::FollowedCommittee).exists()
     }
 
+    /// Returns true if the directory contains no replica of its users' cluster. A replica gets its
+    /// committee file from its operator, and never from a link.
+    pub fn is_client_only(&self) -> bool {
+        self.has_left_replica()
+            || self.replica_dirs().iter().all(|replica| !replica.join(ReplicaFile::ConfigFolder).exists())
+    }
+
     /// Switches the directory's users to another cluster. A replica's own files stay unchanged.
     pub(crate) fn switch_committee(&self, text: &str) -> Result<(), Error> {
         if !self.has_replica() && !self.has_left_replica() {
@@ -190,9 +197,11 @@ impl ClientDir {
         Err(Error::NoCommittee { dir: self.path.clone() })
     }
 
-    /// Returns the directory that contains the users' key files.
-    pub fn identities_dir(&self) -> PathBuf {
-        self.path.join(ReplicaFile::ClientIdentities)
+    /// Returns the path of a file or folder that the application keeps for all identities. A
+    /// replica's backups include it. Outvote's own names here are `identities`, `committee.toml`,
+    /// `web-address`, `earlier-clusters`, `overlay.toml`, `peers`, `address-records` and `seen*`.
+    pub fn application_path(&self, name: &str) -> PathBuf {
+        self.path.join(ReplicaFile::ClientFolder).join(name)
     }
 
     /// Returns the directory's path.

@@ -5,21 +5,22 @@
 //! the majority of the other members if it is offline.
 
 mod cluster_report;
+mod locator;
 mod search;
 mod successor;
 
 use crate::dir::ClientDir;
 use crate::error::Error;
-use crate::{files, following, moves, seen};
+use crate::{files, following, moves};
+pub use locator::ClusterLocator;
 use outvote_client::{Connector, LatestCommittee};
 use outvote_crypto::CommitteeChain;
-use outvote_directory::ReplicaFile;
 pub use outvote_session::chain_selection::Anchor;
 use outvote_session::epoch_changes::with_lineage;
 use outvote_session::handovers::with_handovers;
 use outvote_types::{Digest, Handovers};
 use search::Search;
-pub use successor::{Attendance, Signer, Successor, attendance, attendance_with};
+pub use successor::{Attendance, Signer, Successor, attendance_with};
 
 /// A cluster's current committee, and the handovers that led to that cluster.
 #[derive(Debug)]
@@ -48,7 +49,7 @@ impl Discovered {
         if self.continues(&following::stored(dir)?.lineage) {
             return following::save(dir, &self.latest);
         }
-        if !is_client_only(dir) {
+        if !dir.is_client_only() {
             return Err(Error::InvalidFile {
                 path: dir.committee_path()?,
                 reason: "the cluster has moved, but this directory contains a replica of the old one. Save \
@@ -72,13 +73,6 @@ impl Discovered {
         }
         Ok(())
     }
-}
-
-/// Returns true if the directory contains no replica of its users' cluster. A replica gets its
-/// committee file from its operator, and never from a link.
-pub fn is_client_only(dir: &ClientDir) -> bool {
-    dir.has_left_replica()
-        || dir.replica_dirs().iter().all(|replica| !replica.join(ReplicaFile::ConfigFolder).exists())
 }
 
 /// Fetches and verifies the committee file of the cluster with this ID, or of the cluster that
@@ -121,17 +115,4 @@ pub async fn find_current(
         found.handovers = stored;
     }
     Ok(found)
-}
-
-/// Updates a directory's committee and addresses with the help of the servers in a link.
-pub async fn refresh(dir: &ClientDir, replicas: &[String], web_app: Option<&str>) -> Result<(), Error> {
-    let found = find_current(dir, None, replicas, web_app).await?;
-    // H23: anybody can send a link, so it does not stand in for an operator's digest.
-    if seen::is_recent(dir) {
-        found.save(dir)
-    } else if found.latest.file.committee == dir.committee()?.committee {
-        Ok(())
-    } else {
-        Err(Error::StaleCommittee)
-    }
 }

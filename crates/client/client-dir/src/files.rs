@@ -9,8 +9,7 @@ use std::io;
 use std::path::Path;
 use std::time::SystemTime;
 
-/// The size limit of a file with secret keys in bytes, which is enough for a million imported
-/// nicks.
+/// The size limit of a file with secret keys in bytes, which is enough for a million keys.
 pub const SECRETS_BYTES_MAX: u64 = 256 << 20;
 /// The size limit of a file in which the program notes a single name or number, in bytes.
 pub(crate) const NOTE_BYTES_MAX: u64 = 4096;

@@ -2,9 +2,10 @@
 
 use crate::dir::ClientDir;
 use crate::error::Error;
-use crate::{files, moves};
-use outvote_client::SessionKey;
+use crate::files;
+use outvote_client::{Outbox, SessionKey};
 use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole};
+use outvote_directory::{RECOVERABLE, ReplicaFile};
 use outvote_text::composed;
 use outvote_types::Digest;
 use outvote_util::os::{self, Lock};
@@ -13,28 +14,6 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-pub use outvote_directory::RECOVERABLE;
-
-/// The extension of an identity's file of requests that have no outcome yet.
-pub const OUTBOX: &str = "outbox";
-/// The extension of an identity's file of read positions.
-pub const READ: &str = "read";
-/// The extension of an identity's file of notification levels.
-pub const NOTIFICATION_LEVELS: &str = "wishes";
-/// The extension of an identity's file of verified device lists.
-pub const DEVICES: &str = "devices";
-/// The extension of an identity's file of unsent drafts.
-pub const DRAFTS: &str = "drafts";
-/// The extension of an identity's file of keys for encrypted rooms.
-pub const KEYRING: &str = "keyring";
-/// The extension of an identity's directory of operations that wait to be encrypted and sent.
-pub const UNSENT: &str = "unsent";
-/// The extension of an identity's directory of unfinished file uploads.
-pub const UPLOADS: &str = "uploads";
-/// The extension of an identity's file of positions in the chat's event stream.
-pub const EVENTS: &str = "events";
-/// The extension of the file that holds a recovery code until its user has saved it elsewhere.
-pub const RECOVERY_CODE: &str = "recovery-code";
 /// The file that names the identity to use when no name is given.
 const DEFAULT_FILE: &str = "default";
 
@@ -57,6 +36,10 @@ pub struct Identity {
 }
 
 impl Identity {
+    /// The extension of the data file in which a [`Sender`](crate::sending::Sender) keeps the
+    /// requests that have no outcome yet.
+    pub const OUTBOX: &str = "outbox";
+
     /// Returns the signer for this identity's client session.
     pub fn signer(&self) -> SessionKey {
         Arc::clone(&self.keys) as SessionKey
@@ -70,16 +53,10 @@ impl Identity {
         self.file.with_extension(format!("{}.{extension}", &session[..16]))
     }
 
-    /// Renames this identity's data files from an earlier cluster so that they apply to
-    /// `cluster`. This preserves pending requests, read positions and room keys across a snapshot.
-    pub fn migrate_files(&self, cluster: &Digest, dir: &ClientDir) {
-        let all = [OUTBOX, READ, NOTIFICATION_LEVELS, DEVICES, DRAFTS, KEYRING, UNSENT, UPLOADS, EVENTS];
-        self.migrate_only(&all, cluster, dir);
-    }
-
-    /// Like [`Identity::migrate_files`], for the files with these extensions.
-    pub fn migrate_only(&self, extensions: &[&str], cluster: &Digest, dir: &ClientDir) {
-        let earlier = moves::earlier_clusters(dir);
+    /// Renames this identity's data files with these extensions from an earlier cluster, so that
+    /// they apply to `cluster`. The files then survive a move through a snapshot.
+    pub fn migrate_files(&self, extensions: &[&str], cluster: &Digest, dir: &ClientDir) {
+        let earlier = dir.earlier_clusters();
         for extension in extensions {
             let own = self.data_file(cluster, extension);
             for (before, _) in earlier.iter().filter(|_| !own.exists()) {
@@ -88,14 +65,37 @@ impl Identity {
             }
         }
     }
+
+    /// Returns the path of a marker file. Create it, empty, once the user can regain access without
+    /// this key. A replica's backups then leave out the key and its data files.
+    pub fn recoverable_marker(&self) -> PathBuf {
+        self.file.with_extension(RECOVERABLE)
+    }
+
+    /// Replaces each operation in the outbox for `cluster` for which `replace` returns a new one.
+    /// Use it before an earlier cluster's outbox is migrated. A damaged outbox stays as it is,
+    /// because sending reports it.
+    pub fn replace_waiting(
+        &self,
+        cluster: &Digest,
+        replace: impl FnMut(&[u8]) -> Option<Vec<u8>>,
+    ) -> Result<(), Error> {
+        let outbox = Outbox::new(self.data_file(cluster, Self::OUTBOX), self.signer()).locking(&self.file);
+        if outbox.waiting().is_ok() {
+            outbox.replace_waiting(replace)?;
+        }
+        Ok(())
+    }
+}
+
+impl ClientDir {
+    /// Returns the identities that are stored in this directory.
+    pub fn identities(&self) -> Identities {
+        Identities { dir: self.path().join(ReplicaFile::ClientIdentities) }
+    }
 }
 
 impl Identities {
-    /// Returns the identities stored in this directory.
-    pub fn of(dir: impl Into<ClientDir>) -> Self {
-        Self { dir: dir.into().identities_dir() }
-    }
-
     /// Returns the path of a name's key file. Some file systems ignore case, so if `Ada` exists,
     /// `ada` gets a fully escaped file name. So does a name that Windows reserves, such as `con`.
     pub fn path(&self, name: &str) -> PathBuf {

@@ -1,10 +1,10 @@
 //! A client's directory on disk: the cluster's committee file, the users' keys and their outboxes.
 //! This crate is internal to Outvote.
 //!
-//! A [`ClientDir`] is all that a program needs to [connect](connection::connect) to a cluster,
-//! follow its membership changes, and [send](sending::Sender) requests that survive a crash. The
-//! command-line tools and the chat client library share it. It prints nothing, and does not depend
-//! on the server.
+//! A [`ClientDir`] is all that a program needs to [connect](ClientDir::connect) to a cluster,
+//! follow its membership changes, and [send](sending::Sender) requests that survive a crash. It
+//! prints nothing, and does not depend on the server. Applications use it through
+//! `outvote_sdk::unstable::directory`.
 
 mod dir;
 mod error;
@@ -27,5 +27,3 @@ pub mod sending;
 
 pub use dir::ClientDir;
 pub use error::Error;
-#[doc(hidden)]
-pub use outvote_directory::ReplicaFile;

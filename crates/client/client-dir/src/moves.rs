@@ -12,31 +12,34 @@ use outvote_types::{Digest, MigrationCertificate, Sequence};
 
 const BYTES_MAX: u64 = 4096;
 
-/// Returns the directory's earlier clusters, starting with the most recently used. Each comes with
-/// the application's number for the last block that it shares with the present cluster.
-pub fn earlier_clusters(dir: &ClientDir) -> Vec<(Digest, Sequence)> {
-    let text =
-        files::read(&dir.path().join(ReplicaFile::ClientEarlierClusters), BYTES_MAX).unwrap_or_default();
-    let left = text.lines().filter_map(|line| {
-        let (cluster, block) = line.split_once(' ')?;
-        Some((Digest::from_hex(cluster)?, Sequence(block.parse().ok()?)))
-    });
-    left.chain(ancestors(&dir.handovers())).collect()
-}
+impl ClientDir {
+    /// Returns the directory's earlier clusters, starting with the most recently used. Each comes
+    /// with the application's number for the last block that it shares with the present cluster.
+    pub fn earlier_clusters(&self) -> Vec<(Digest, Sequence)> {
+        let text =
+            files::read(&self.path().join(ReplicaFile::ClientEarlierClusters), BYTES_MAX).unwrap_or_default();
+        let left = text.lines().filter_map(|line| {
+            let (cluster, block) = line.split_once(' ')?;
+            Some((Digest::from_hex(cluster)?, Sequence(block.parse().ok()?)))
+        });
+        left.chain(ancestors(&self.handovers())).collect()
+    }
 
-/// Returns the last block that an earlier cluster shares with the present one. For an unknown
-/// cluster, this is the block after which the present one started.
-pub fn last_shared_block(dir: &ClientDir, cluster: &Digest) -> Sequence {
-    let handovers = dir.handovers();
-    let known = ancestors(&handovers).chain(earlier_clusters(dir)).find(|(earlier, _)| earlier == cluster);
-    known.map_or_else(|| dir.origin().sequence, |(_, block)| block)
-}
+    /// Returns the last block that an earlier cluster shares with the present one. For an unknown
+    /// cluster, this is the block after which the present one started.
+    pub fn last_shared_block(&self, cluster: &Digest) -> Sequence {
+        let handovers = self.handovers();
+        let known =
+            ancestors(&handovers).chain(self.earlier_clusters()).find(|(earlier, _)| earlier == cluster);
+        known.map_or_else(|| self.origin().sequence, |(_, block)| block)
+    }
 
-/// Returns false if the present cluster continues `cluster` through signed snapshots alone.
-pub fn may_have_lost_blocks(dir: &ClientDir, cluster: &Digest) -> bool {
-    let handovers = dir.handovers();
-    let mut signed = handovers.iter().take_while(|one| !one.record.approvals.is_empty());
-    !signed.any(|one| one.record.committee.cluster_id() == *cluster)
+    /// Returns false if the present cluster continues `cluster` through signed snapshots alone.
+    pub fn may_have_lost_blocks(&self, cluster: &Digest) -> bool {
+        let handovers = self.handovers();
+        let mut signed = handovers.iter().take_while(|one| !one.record.approvals.is_empty());
+        !signed.any(|one| one.record.committee.cluster_id() == *cluster)
+    }
 }
 
 fn ancestors(handovers: &[MigrationCertificate]) -> impl Iterator<Item = (Digest, Sequence)> {
@@ -56,7 +59,7 @@ pub fn record(dir: &ClientDir, next: Digest, handovers: &[MigrationCertificate])
     let Some(fork) = fork else { return Ok(()) };
     // A replica that stays behind can take its users to yet another successor, without this call.
     let mut left = if dir.has_replica() { vec![(next, fork), own] } else { vec![own] };
-    for entry in earlier_clusters(dir) {
+    for entry in dir.earlier_clusters() {
         if left.len() < 2 * MAX_HANDOVERS && left.iter().all(|(cluster, _)| *cluster != entry.0) {
             left.push(entry);
         }

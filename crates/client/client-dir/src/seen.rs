@@ -112,11 +112,12 @@ fn parse(text: &str, cluster: &Digest) -> Sequence {
     Sequence(text.strip_prefix(&cluster.to_hex()).and_then(|number| number.trim().parse().ok()).unwrap_or(0))
 }
 
-/// Records the latest block that a client saw. Errors are ignored, because the next client then
-/// only risks reading slightly older state.
-pub fn note(dir: impl Into<ClientDir>, file: &CommitteeFile, sequence: Sequence) {
-    let dir = &dir.into();
-    if sequence > load(dir, file) {
-        let _ = fs::write(path(dir), format!("{} {}", file.committee.cluster_id().to_hex(), sequence.0));
+impl ClientDir {
+    /// Records the latest block that a client saw, so that the next one accepts no older state.
+    /// Errors are ignored, because that client then only risks reading slightly older state.
+    pub fn note_seen(&self, file: &CommitteeFile, sequence: Sequence) {
+        if sequence > load(self, file) {
+            let _ = fs::write(path(self), format!("{} {}", file.committee.cluster_id().to_hex(), sequence.0));
+        }
     }
 }

@@ -1,13 +1,12 @@
 //! Sends requests as a local user, through a persistent outbox next to the key file.
 
-use crate::connection::{connect, unreachable_reason};
+use crate::connection::unreachable_reason;
 use crate::dir::ClientDir;
 use crate::error::Error;
-use crate::identities::{Identity, OUTBOX};
-use crate::seen;
+use crate::identities::Identity;
 use outvote_client::{Client, CommitteeFile, ConnectionState, Outbox, OutboxEvent, Outcome, SubmitResult};
 use outvote_crypto::KeyPair;
-use outvote_types::{PublicKey, Quorum, ReplicaId};
+use outvote_types::{Digest, Nonce, PublicKey, Quorum, ReplicaId, Request};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::time::Duration;
@@ -50,9 +49,9 @@ impl Sender {
     ) -> Result<Self, Error> {
         let committee = dir.committee()?;
         let cluster = committee.committee.cluster_id();
-        identity.migrate_files(&cluster, dir);
+        identity.migrate_files(&[Identity::OUTBOX], &cluster, dir);
         // Nonces are specific to a key and a cluster, so each pair has its own outbox.
-        let outbox_file = identity.data_file(&cluster, OUTBOX);
+        let outbox_file = identity.data_file(&cluster, Identity::OUTBOX);
         // Lock the key file, because all outboxes of this key share it.
         let outbox = Outbox::new(&outbox_file, identity.signer()).locking(&identity.file).best_effort();
         let own_dir = dir.clone();
@@ -97,7 +96,7 @@ impl Sender {
 
     /// Returns the client for queries and receipts, connecting if necessary. It consumes no nonces.
     pub async fn client(&self) -> Result<&Client, Error> {
-        self.client.get_or_try_init(|| connect(&self.dir, None)).await
+        self.client.get_or_try_init(|| self.dir.connect(None)).await
     }
 
     /// Deletes the identity's key and outbox, for example after its name was rejected.
@@ -114,10 +113,21 @@ impl Sender {
         Ok(client)
     }
 
-    /// Returns the outbox, for requests that are handed over while there is no quorum.
-    #[doc(hidden)]
-    pub const fn outbox(&self) -> &Outbox {
-        &self.outbox
+    /// Saves an operation that other users will read before it is executed, as they can while there
+    /// is no quorum. It never expires and has no salt, so the operation itself must be unique.
+    pub fn store_for_hand_over(&self, operation: Vec<u8>) -> Result<(), Error> {
+        Ok(self.outbox.store_for_hand_over(operation)?)
+    }
+
+    /// Returns the operations from [`Sender::store_for_hand_over`] that have no outcome yet.
+    pub fn handed_over(&self) -> Result<Vec<Vec<u8>>, Error> {
+        Ok(self.outbox.handed_over()?)
+    }
+
+    /// Signs the pending requests from the nonce `next` on, which an honest replica must have
+    /// reported as the session's next one. Returns `None` while one of them cannot be signed.
+    pub fn sign_unexecuted(&self, cluster: &Digest, next: Nonce) -> Result<Option<Vec<Request>>, Error> {
+        Ok(self.outbox.sign_unexecuted(cluster, next)?)
     }
 
     /// Returns the operations that have no outcome yet.
@@ -227,6 +237,6 @@ async fn are_disks_full(client: &Client, quorum: Quorum) -> bool {
 
 fn note_seen(dir: &ClientDir, committee: &CommitteeFile, outcome: Option<&Outcome>) {
     if let Some(Outcome::Committed(committed)) = outcome {
-        seen::note(dir, committee, committed.sequence);
+        dir.note_seen(committee, committed.sequence);
     }
 }

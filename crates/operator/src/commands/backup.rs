@@ -6,23 +6,19 @@ use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::home_dir::HomeDir;
 use crate::common::output::{Output, note};
-use crate::common::time_format::{format_duration, now_us};
 use crate::hooks::Hooks;
 use clap::{Args, Subcommand};
 use outvote::NodeDir;
 use outvote::setup::steps::back_up_with;
 use outvote_node::Settings;
 use outvote_node::backup::{self, BackupError, Cause, Options, Record, Summary};
+use outvote_util::clock::now_us;
+use outvote_util::words::format_duration;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// The number of damaged files that a message names.
 const DAMAGE_SHOWN_MAX: usize = 20;
-const CLIENT_KEYS: &str = "\nIt includes the keys of this directory's users who have not saved a recovery code, \
-    because they have no other way in. Those keys open their encrypted conversations. Later backups leave out each \
-    user who has run `outvote chat devices code`.";
-const NO_CLIENT_KEYS: &str = "\nIt has no keys of users. After a restore, anybody who used the command-line client in \
-    this directory runs `outvote chat recover` with their recovery code.";
 
 /// Saves a replica's state, files, settings and keys in a directory, even while the replica runs.
 ///
@@ -66,7 +62,7 @@ impl Backup {
             return if dir.is_file() {
                 snapshot::verify::Verify { file: dir }.run(output)
             } else {
-                verify(&dir, output)
+                verify(hooks, &dir, output)
             };
         }
         let home = NodeDir::new(self.home_dir.path());
@@ -89,6 +85,7 @@ impl Backup {
             note("warning: this backup is on the replica's own disk. Copy it to another one.");
         }
         print(
+            hooks,
             &dir,
             &summary,
             output,
@@ -100,7 +97,7 @@ impl Backup {
     }
 }
 
-fn verify(dir: &Path, output: Output) -> Result<(), Failure> {
+fn verify(hooks: &dyn Hooks, dir: &Path, output: Output) -> Result<(), Failure> {
     match backup::Backup::salvage(dir) {
         Ok(backup) if !backup.damage().is_empty() => {
             let reason = format!(
@@ -116,7 +113,7 @@ fn verify(dir: &Path, output: Output) -> Result<(), Failure> {
         Ok(backup) => {
             let verdict =
                 format!("The backup in {} is valid, and {} old.", dir.display(), age(backup.summary()));
-            print(dir, backup.summary(), output, &verdict)
+            print(hooks, dir, backup.summary(), output, &verdict)
         }
         Err(error) => {
             if output == Output::Json {
@@ -140,7 +137,13 @@ pub(super) fn describe_damage(damage: &[String]) -> String {
     format!("the backup is damaged, but its history is intact:\n  {}{more}", shown.join("\n  "))
 }
 
-pub(super) fn print(dir: &Path, summary: &Summary, output: Output, headline: &str) -> Result<(), Failure> {
+pub(super) fn print(
+    hooks: &dyn Hooks,
+    dir: &Path,
+    summary: &Summary,
+    output: Output,
+    headline: &str,
+) -> Result<(), Failure> {
     let mut shown = json!(summary);
     shown["valid"] = json!(true);
     shown["dir"] = json!(dir.to_string_lossy());
@@ -158,7 +161,8 @@ pub(super) fn print(dir: &Path, summary: &Summary, output: Output, headline: &st
                  the next checkpoint will have signatures for both."
             }
         });
-        text.push_str(if summary.without_client_keys { NO_CLIENT_KEYS } else { CLIENT_KEYS });
+        text.push('\n');
+text.push_str(&hooks.backup_advice(!summary.without_client_keys));
         if *repaired_blobs > 0 {
             text.push_str(&format!("\nwarning: damaged blobs were copied again ({repaired_blobs}). Check the backup's disk."));
         }

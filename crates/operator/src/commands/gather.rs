@@ -16,7 +16,6 @@ mod inviter;
 mod joiner;
 mod laptop;
 mod options;
-mod phones;
 mod relays;
 mod replica_dir;
 mod roster;

@@ -5,7 +5,6 @@ use crate::common::address::is_loopback_address;
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::common::failure::Failure;
 use crate::common::status_response::StatusResponse;
-use crate::common::time_format::now_us;
 use crate::common::{evidence_report, members_report};
 use outvote::client::ConnectionState;
 use outvote::committee::ReplicaId;
@@ -16,6 +15,7 @@ use outvote_node::extension::status_notes;
 use outvote_node::status::{ReplicaStatus, Standing};
 use outvote_transport::Connector;
 use outvote_transport::overlay::key_in_address;
+use outvote_util::clock::now_us;
 use std::time::{Duration, Instant};
 
 /// How long a replica may take to respond.

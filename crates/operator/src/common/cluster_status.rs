@@ -1,8 +1,11 @@
 //! The status of a whole cluster, merged from the responses of all its replicas.
 
 use crate::common::address::is_loopback_address;
+use crate::common::cluster_report::{add_machine_names, gather_with};
 use crate::common::evidence_report::VerifiedProof;
+use crate::common::failure::Failure;
 use crate::membership::replica_label;
+use outvote::Client;
 use outvote::client::VersionMismatch;
 use outvote::health::{LogicSummary, Observation, Reach, ReleaseSummary, Survey, Votes};
 use outvote_node::extension::Note;
@@ -62,6 +65,14 @@ pub struct ClusterStatus {
 }
 
 impl ClusterStatus {
+    /// Asks every member for its status over the client's connections, and merges the responses.
+    /// `names` are the members' machine names, from the directory's committee file.
+    pub async fn fetch(client: &Client, names: &[String]) -> Result<Self, Failure> {
+        let mut status = gather_with(client).await?;
+        add_machine_names(&mut status, names);
+        Ok(status)
+    }
+
     /// Returns the facts from which the library works out the cluster's health.
     pub(crate) fn survey(&self) -> Survey {
         let members = self.replicas.iter().map(MemberStatus::observation).collect();

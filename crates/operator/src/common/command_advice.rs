@@ -2,7 +2,7 @@
 //!
 //! The library names none, because a program that embeds it need not have them. Its messages reach
 //! this crate as text, inside other errors or from other replicas, so the advice is replaced when a
-//! message is printed. Users' own text, such as a chat message, must never pass through here.
+//! message is printed. Users' own text, such as a stored value, must never pass through here.
 
 /// Each phrase of the library, and the phrase that commands print in its place.
 const PHRASES: &[(&str, &str)] = &[
@@ -87,7 +87,7 @@ const PHRASES: &[(&str, &str)] = &[
     (
         "again, create a new replica directory. Keep this one if it holds users' keys",
         "again, run `outvote gather` or `outvote init` with a new directory. Keep this directory if its \
-         client/ holds chat keys; `outvote doctor` lists them",
+         client/ holds users' keys; `outvote doctor` lists them",
     ),
     (
         "must replace this replica, whose number is ",

@@ -23,7 +23,7 @@ pub fn multi_thread_runtime() -> Result<Runtime, Failure> {
 /// Connects to the cluster that `home_dir` belongs to. If a `signer` is given, its session is
 /// opened too.
 pub async fn connect(home_dir: &HomeDir, signer: Option<SessionKey>) -> Result<Client, Failure> {
-    Ok(connection::connect(&home_dir.dir(), signer).await?)
+    Ok(home_dir.dir().connect(signer).await?)
 }
 
 /// Converts a finished submission into a result. A rejection and a missed deadline become failures

@@ -8,7 +8,6 @@ use outvote::client::{ClientError, OutboxError};
 use outvote::setup::SetupError;
 use outvote_client_dir::Error;
 use outvote_node::load_committee;
-use outvote_util::shell::shell_word;
 use std::fmt::Display;
 
 /// The exit code for wrong usage or configuration.
@@ -60,6 +59,17 @@ impl Failure {
     /// Returns the exit code.
     pub fn code(&self) -> u8 {
         self.code
+    }
+
+    /// Returns a failure with the same exit code and another message.
+    #[must_use]
+    pub fn with_message(self, message: impl Display) -> Self {
+        Self { message: message.to_string(), ..self }
+    }
+
+    /// Returns true if the arguments or the settings are wrong.
+    pub fn is_usage(&self) -> bool {
+        self.code == USAGE
     }
 
     /// Returns true if the cluster rejected the request, so that retrying would not help.
@@ -171,9 +181,7 @@ impl From<Error> for Failure {
             Error::Outbox(error) => error.into(),
             Error::Rejected { .. } => Self::rejected(error),
             Error::Queued { .. } => Self::pending(error),
-            Error::Pending => {
-                Self::pending(format!("{error} (see `outvote chat history` or `outvote status`)"))
-            }
+            Error::Pending => Self::pending(format!("{error} (see `outvote status`)")),
             Error::DemoStopped => Self::failed(format!("{error}, using the same --home if you passed one")),
             Error::Discovery { .. } => Self::failed(format!(
                 "{error}, or pass an address from a member's `outvote committee show` to `outvote join` with \
@@ -188,18 +196,13 @@ impl From<Error> for Failure {
                 load_committee(path).map_or_else(Self::from, |_| Self::usage(&error))
             }
             Error::StaleCommittee => Self::usage(STALE_COMMITTEE),
-            Error::UnknownIdentity { ref name, .. } => Self::usage(format!(
-                "{error}. To create it, run `outvote chat register {}`",
-                shell_word(name)
-            )),
-            Error::NoIdentity => {
-                Self::usage(format!("{error}. To create one, run `outvote chat register NAME`"))
-            }
-            Error::AmbiguousIdentity { .. } => Self::usage(format!("{error}. Choose one with --as NAME")),
             Error::Read { .. }
             | Error::InvalidFile { .. }
             | Error::SecretExposed { .. }
             | Error::InvalidName
+            | Error::UnknownIdentity { .. }
+            | Error::NoIdentity
+            | Error::AmbiguousIdentity { .. }
             | Error::KeyFile(_) => Self::usage(error),
             other => Self::failed(other),
         }

@@ -21,7 +21,8 @@ pub fn create_private_dir(path: &Path) -> Result<(), Failure> {
     Ok(files::create_private_dir(path)?)
 }
 
-/// Atomically replaces a file, making it readable only by its owner.
+/// Atomically replaces a file, making it readable only by its owner. The path may also lead to
+/// standard output.
 pub fn replace(path: &Path, content: &[u8]) -> Result<(), Failure> {
     try_write_stdout(path, content).unwrap_or_else(|| Ok(files::replace(path, content)?))
 }

@@ -18,8 +18,6 @@ use std::sync::{LazyLock, OnceLock};
 
 /// The default directory of the demo.
 pub const DEFAULT_HOME: &str = "outvote-demo";
-/// The default directory that `outvote join` creates.
-pub const JOINED_HOME: &str = "outvote-chat";
 /// The default directory that `outvote gather` creates.
 pub const GATHERED_HOME: &str =
     if cfg!(windows) { r"~\AppData\Local\outvote" } else { "~/.local/share/outvote" };
@@ -62,15 +60,6 @@ pub fn default_restore_home() -> &'static str {
     GATHERED.to_str().filter(|_| !NodeDir::new(DEFAULT_HOME).config().is_file()).unwrap_or(DEFAULT_HOME)
 }
 
-/// The default directory for commands that talk to a cluster: the one that `outvote join` created
-/// here, unless the demo is running here too. Otherwise it is [`default_replica_home`].
-pub fn default_client_home() -> &'static str {
-    let demo = HomeDir::new(DEFAULT_HOME);
-    let is_demo_running = || demo.committee().is_ok_and(|file| !are_all_stopped(&file.addresses));
-    let has_joined = Path::new(JOINED_HOME).join("committee.toml").is_file();
-    if has_joined && !is_demo_running() { JOINED_HOME } else { default_replica_home() }
-}
-
 /// Returns true if an environment variable is set and not empty.
 pub fn is_set(variable: impl AsRef<OsStr>) -> bool {
     std::env::var_os(variable).is_some_and(|value| !value.is_empty())
@@ -91,18 +80,19 @@ impl HomeDir {
         Self { home: home.into(), connector: OnceLock::new() }
     }
 
-    /// The directory that a command which talks to a cluster uses without `--home`.
-    pub fn for_clients() -> Self {
-        if is_set("OUTVOTE_HOME") { Self::default() } else { Self::new(default_client_home()) }
+    /// Returns true if a demo runs in its default directory, within the working directory.
+    pub fn is_demo_running() -> bool {
+        Self::new(DEFAULT_HOME).committee().is_ok_and(|file| !are_all_stopped(&file.addresses))
     }
 
-    /// Returns the directory for use with `outvote-client-dir`.
+    /// Returns the client's view of the directory, with the command's routes to the replicas.
     pub fn dir(&self) -> ClientDir {
         ClientDir::new(&self.home).through(self.connector().clone())
     }
 
     /// Returns the way in which the command reaches replicas. All its connections to key addresses
     /// share one endpoint.
+    #[doc(hidden)]
     pub fn connector(&self) -> &Connector {
         self.connector.get_or_init(|| connector_of(self.home.clone()))
     }
@@ -152,23 +142,25 @@ impl HomeDir {
         self.dir().replica_dirs()
     }
 
-    /// Fails if a directory of another cluster exists next to this one. Commands that create a key
-    /// without an explicit `--home` call this, because a user who later looks in the other
-    /// directory would not find the key.
-    pub fn check_unambiguous(&self) -> Result<(), Failure> {
+    /// Says how to choose a directory if one of another cluster exists next to this one. Check this
+    /// before creating a key without an explicit `--home`, because a user who later looks in the
+    /// other directory would not find the key.
+    pub fn ambiguity_hint(&self) -> Result<Option<String>, Failure> {
         let cluster = |path: &Path| Self::new(path).committee().ok().map(|file| file.committee.cluster_id());
         let own = self.committee()?.committee.cluster_id();
         let mut others = others_nearby(&self.home);
         others.retain(|other| cluster(other).is_some_and(|other| other != own));
         if others.is_empty() {
-            return Ok(());
+            return Ok(None);
         }
         others.push(self.home.clone());
-        Err(Failure::usage(format!(
-            "there is more than one chat in the current directory, so it is unclear which chat the new \
-             user key is for. {}",
-            selection_hint(&others)
-        )))
+        Ok(Some(selection_hint(&others)))
+    }
+
+    /// Returns advice for a directory without a committee file, if it is a replica directory or if
+    /// a directory nearby has such a file.
+    pub fn existing_cluster_hint(&self) -> Option<String> {
+        existing_cluster_hint(&self.home)
     }
 }
 
@@ -197,9 +189,7 @@ pub(crate) fn whole_cluster_hint(missing: &Path) -> Option<String> {
     })
 }
 
-/// Returns advice for a directory that has no committee file, if it is a replica directory or if a
-/// directory nearby has such a file.
-pub fn existing_cluster_hint(dir: &Path) -> Option<String> {
+fn existing_cluster_hint(dir: &Path) -> Option<String> {
     if NodeDir::new(dir).config().is_file() {
         let hint = "Copy the file that `outvote committee create` made for all members to config/committee.toml. \
              If `outvote gather` was interrupted, run it again instead";

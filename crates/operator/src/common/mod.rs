@@ -1,5 +1,5 @@
-//! Code shared by the operator commands and the chat commands of the `outvote` program: output,
-//! exit codes, directories, identities and connections.
+//! Code shared by the operator commands and the other commands of a program: output, exit codes,
+//! directories and connections.
 
 // Output and exit codes.
 pub(crate) mod command_advice;
@@ -15,7 +15,6 @@ pub mod files;
 pub(crate) mod history_report;
 pub mod home_dir;
 pub(crate) mod logic_report;
-pub mod text_arguments;
 pub mod web_address;
 
 // Signals.
@@ -33,4 +32,4 @@ pub mod sending;
 mod status_response;
 pub(crate) mod upgrade_report;
 
-pub use outvote_client_dir::{address, clock, discovery, http, identities, seen};
+pub use outvote_client_dir::{address, clock, discovery, http, seen};

@@ -11,7 +11,7 @@ use outvote_client_dir::identities::Identity;
 use outvote_client_dir::sending;
 use std::pin::pin;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::sleep;
 
 /// After this time, the user is told that the operation is still pending and will not be lost.
 const NOTIFY_AFTER: Duration = Duration::from_millis(1_500);
@@ -24,23 +24,14 @@ const REPORT_AFTER: Duration = Duration::from_secs(2);
 /// `None` if the replicas no longer report it.
 pub type OutcomeCallback = Box<dyn Fn(&[u8], Option<&Outcome>) + Send + Sync>;
 
-/// Awaits `work`. After a short delay it tells the user that nothing will be lost, and after a
-/// longer one it fails with the result of `on_timeout`.
-pub async fn with_timeout<T>(
-    work: impl Future<Output = Result<T, Failure>>,
-    on_timeout: impl Future<Output = Failure>,
-) -> Result<T, Failure> {
-    let mut work = pin!(work);
-    if let Ok(done) = timeout(NOTIFY_AFTER, &mut work).await {
-        return done;
-    }
+/// Ends when a command should stop waiting for a saved request. After a short delay, it tells the
+/// user that nothing will be lost.
+pub async fn write_deadline() {
+    sleep(NOTIFY_AFTER).await;
     note(
         "not committed yet, still waiting. The request is saved and will be sent again, even if you press Ctrl-C",
     );
-    match timeout(REMAINING_TIMEOUT, work).await {
-        Ok(done) => done,
-        Err(_) => Err(on_timeout.await),
-    }
+    sleep(REMAINING_TIMEOUT).await;
 }
 
 /// Prints the warning for an event in the outbox of the identity `name`, if it needs one.
@@ -84,10 +75,15 @@ impl Sender {
         Ok(Self { inner, next_time })
     }
 
-    /// Submits an operation, with the progress note and the time limit of [`with_timeout`].
+    /// Submits an operation, with the progress note and the time limit of [`write_deadline`].
     pub async fn submit(&self, operation: Vec<u8>) -> Result<SubmitResult, Failure> {
-        let work = async { self.inner.submit(operation).await.map_err(|error| self.failure(error)) };
-        with_timeout(work, async { self.failure(self.inner.timeout_error().await) }).await
+        let mut work = pin!(self.inner.submit(operation));
+        let result = tokio::select! {
+            biased;
+            result = &mut work => result,
+            () = write_deadline() => Err(self.inner.timeout_error().await),
+        };
+        result.map_err(|error| self.failure(error))
     }
 
     /// See [`sending::Sender::forget_identity`].

@@ -1,20 +1,10 @@
 //! Formats dates, durations and clock problems for users.
 
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
-pub use outvote_client_dir::clock::now_us;
 use outvote_node::clocks::prevents_voting;
+use outvote_util::clock::{DAY_US, SECOND_US};
+use outvote_util::words::format_duration;
 use time::OffsetDateTime;
-
-/// One second in microseconds.
-const SECOND_US: u64 = 1_000_000;
-/// One day in microseconds.
-pub const DAY_US: u64 = 86_400 * SECOND_US;
-
-/// Returns true if a timestamp is more than a minute in the future, which happens after the
-/// replicas' clocks were wrong.
-pub fn is_in_future(time_us: u64) -> bool {
-    time_us > now_us().saturating_add(60 * SECOND_US)
-}
 
 /// Formats a timestamp's UTC date.
 pub fn day(time_us: u64) -> String {
@@ -26,19 +16,6 @@ pub fn day(time_us: u64) -> String {
 pub fn minute(time_us: u64) -> String {
     let minutes = time_us % DAY_US / (60 * SECOND_US);
     format!("{} {:02}:{:02} UTC", day(time_us), minutes / 60, minutes % 60)
-}
-
-/// Formats a duration in a suitable unit.
-pub fn format_duration(us: u64) -> String {
-    let tenths = us.saturating_add(SECOND_US / 20) / (SECOND_US / 10);
-    let seconds = us.saturating_add(SECOND_US / 2) / SECOND_US;
-    match seconds {
-        0..10 => format!("{}.{} s", tenths / 10, tenths % 10),
-        10..180 => format!("{seconds} s"),
-        180..10_800 => format!("{} minutes", seconds / 60),
-        10_800..172_800 => format!("{} hours", seconds / 3_600),
-        _ => format!("{} days", seconds / 86_400),
-    }
 }
 
 /// Describes the offset of a replica's wrong clock from the others, and its effect on voting (W2).

@@ -4,12 +4,14 @@
 use crate::advice::{StoppedReplicas, replacement_hint, voteless_hint};
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::common::following::FETCH_ADVICE;
-use crate::common::time_format::{DAY_US, day, format_duration, now_us};
+use crate::common::time_format::day;
 use crate::hooks::Hooks;
 use crate::rejoining::approval_warning;
 use outvote::health::QuorumStatus;
 use outvote_node::status::{ChangeStatus, ForkStatus};
 use outvote_text::{escape, escape_name};
+use outvote_util::clock::{DAY_US, now_us};
+use outvote_util::words::format_duration;
 use std::path::Path;
 
 /// How many digits of a change ID are displayed for users to type.

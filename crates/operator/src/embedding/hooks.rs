@@ -3,7 +3,7 @@
 use crate::common::failure::Failure;
 use outvote::committee::Member;
 use outvote::replica::{InitialState, Network};
-use outvote::{Application, Node, NodeDir, NodeHandle};
+use outvote::{Application, CommitteeFile, Node, NodeDir, NodeHandle};
 use std::path::Path;
 use std::pin::Pin;
 
@@ -55,6 +55,21 @@ pub trait Hooks: Send + Sync {
         _network: &'a Network,
     ) -> InvitationFuture<'a> {
         Box::pin(std::future::ready(None))
+    }
+
+    /// Returns a line that `gather` prints after the owner's invitation, on how others can join.
+    fn joining_advice(&self, _home: &NodeDir, _file: &CommitteeFile) -> Option<String> {
+        None
+    }
+
+    /// Says what it means for the directory's users that a backup has their keys, or has none.
+    fn backup_advice(&self, has_user_keys: bool) -> String {
+        let keys = if has_user_keys {
+            "includes the keys of this directory's users"
+        } else {
+            "has no keys of users"
+        };
+        format!("It {keys}.")
     }
 
     /// Says how the users of a replica that was restored from a backup get their accounts back.

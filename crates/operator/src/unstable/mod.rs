@@ -2,4 +2,7 @@
 //!
 //! This module needs the Cargo feature `unstable`. Any release may change or remove its items.
 
+pub mod commands;
+pub mod console;
+pub mod links;
 pub mod web;

@@ -2,8 +2,10 @@
 //!
 //! This module needs the Cargo feature `unstable`. Any release may change or remove its items.
 
-#[cfg(feature = "sandbox")]
 pub mod blocks;
+#[cfg(feature = "sandbox")]
+#[cfg(feature = "directory")]
+pub mod directory;
 pub mod encoding;
 pub mod requests;
 pub mod route_messages;

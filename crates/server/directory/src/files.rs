@@ -156,7 +156,7 @@ files! {
     /// The accounts and certificates from ACME authorities.
     HttpsFolder = "keys/https", Copied, Returned, Kept, StopsFeature, NoHistory;
 
-    /// The keys and files of this machine's command-line users.
+    /// The keys of this machine's command-line users, and their application's files.
     ClientFolder = "client", Copied, Returned, Kept, PerFile, NoHistory;
     /// The users' keys, with their queues.
     ClientIdentities = "client/identities", Copied, Returned, Kept, StopsFeature, NoHistory;
@@ -170,8 +170,6 @@ files! {
     ClientSeen = "client/seen", Copied, Returned, Kept, Harmless, NoHistory;
     /// The latest block that the users have seen in a response.
     ClientSeenInResponses = "client/seen-in-responses", Copied, Returned, Kept, Harmless, NoHistory;
-    /// The progress of an import of chat logs.
-    ClientImport = "client/import", Copied, Returned, Kept, StopsFeature, NoHistory;
     /// A guest's settings for NAT traversal.
     ClientOverlay = "client/overlay.toml", Copied, Returned, Kept, StopsFeature, NoHistory;
     /// The direct addresses that a guest knows.

@@ -1,5 +1,6 @@
 //! Wording that several crates' messages share.
 
+use crate::clock::SECOND_US;
 use std::fmt::Display;
 use std::time::Duration;
 
@@ -24,6 +25,20 @@ pub fn duration_text(duration: Duration) -> String {
     let (unit, length) =
         UNITS.into_iter().find(|(_, length)| seconds.is_multiple_of(*length)).unwrap_or(('s', 1));
     format!("{}{unit}", seconds / length)
+}
+
+/// Formats a duration in microseconds, rounded to a suitable unit.
+#[must_use]
+pub fn format_duration(us: u64) -> String {
+    let tenths = us.saturating_add(SECOND_US / 20) / (SECOND_US / 10);
+    let seconds = us.saturating_add(SECOND_US / 2) / SECOND_US;
+    match seconds {
+        0..10 => format!("{}.{} s", tenths / 10, tenths % 10),
+        10..180 => format!("{seconds} s"),
+        180..10_800 => format!("{} minutes", seconds / 60),
+        10_800..172_800 => format!("{} hours", seconds / 3_600),
+        _ => format!("{} days", seconds / 86_400),
+    }
 }
 
 /// Names replicas in a sentence: "replica 2", "replicas 2 and 3" or "replicas 0, 1 and 3".

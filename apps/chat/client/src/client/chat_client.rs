@@ -14,7 +14,7 @@ use crate::rooms::{
 use crate::session::ChatSession;
 use outvote_chat_core::view::Item;
 use outvote_chat_core::{EntryView, Invitation, PollContent, RoomSummary};
-use outvote_client_dir::ClientDir;
+use outvote_sdk::unstable::directory::ClientDir;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, PoisonError};

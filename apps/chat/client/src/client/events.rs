@@ -8,11 +8,9 @@ use crate::e2ee::Device;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::{ChatSession, Reader};
-use crate::store::{EventCursor, RoomCursor};
+use crate::store::{EVENTS, EventCursor, RoomCursor};
 use outvote_chat_core::view::{Item, MessageItem, Timeline};
 use outvote_chat_core::{EntryView, MAX_PAGE, PollContent, RoomSummary, Vote};
-use outvote_client_dir::identities::EVENTS;
-use outvote_client_dir::moves::last_shared_block;
 use outvote_sdk::{Digest, PublicKey};
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -299,7 +297,7 @@ async fn rewind_after_move(
         return Ok(());
     }
     let origin = session.dir.origin().sequence.0;
-    let last = before.map(|before| last_shared_block(&session.dir, &before).0);
+    let last = before.map(|before| session.dir.last_shared_block(&before).0);
     if let Some(last) = last.or(position.origin.filter(|before| *before != origin).and(Some(origin))) {
         let kept = reader.first_index_after(room, |entry| entry.sequence <= last).await?;
         let queue = session.queue()?;

@@ -6,10 +6,10 @@
 use super::state::DeviceState;
 use crate::error::Error;
 use crate::session::ChatSession;
+use crate::store::RECOVERY_CODE;
 use outvote_chat_core::devices::{Chain, RecoveryCode};
-use outvote_client_dir::files;
-use outvote_client_dir::identities::{RECOVERABLE, RECOVERY_CODE};
 use outvote_sdk::PublicKey;
+use outvote_sdk::unstable::directory::files;
 use outvote_util::os::Lock;
 use std::fs;
 use std::io::ErrorKind;
@@ -83,7 +83,7 @@ impl ChatSession {
     pub fn confirm_recovery_code_saved(&self) -> Result<(), Error> {
         self.delete_recovery_code_file()?;
         if self.unshared_code()?.is_none() {
-            files::replace(&self.recovery_code_file()?.with_extension(RECOVERABLE), b"")?;
+            files::replace(&self.identity()?.recoverable_marker(), b"")?;
         }
         Ok(())
     }
@@ -116,7 +116,7 @@ impl ChatSession {
                 remove(&path)?;
             }
         }
-        let marker = path.with_extension(RECOVERABLE);
+        let marker = self.identity()?.recoverable_marker();
         let unshared = self.unshared_code()?;
         let opens_rooms = chain.listed().any(|(key, record)| record.is_code && Some(*key) != unshared);
         match (opens_rooms && !path.exists(), marker.exists()) {

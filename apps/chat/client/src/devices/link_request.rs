@@ -11,8 +11,8 @@ use outvote_chat_core::devices::{
     PairingSecret, Proposal,
 };
 use outvote_chat_core::terminal::escape_name;
-use outvote_client_dir::clock::now_us;
 use outvote_sdk::{KeyPair, PublicKey};
+use outvote_util::clock::now_us;
 use tokio::time::{sleep, timeout};
 
 const UNPROVEN: &str = "cannot verify that this code comes from your other device, so nothing was linked. Too many \

@@ -5,10 +5,9 @@ use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use crate::session::ChatSession;
 use outvote_chat_core::devices::DeviceEntry;
-use outvote_client_dir::clock::now_us;
-use outvote_client_dir::files;
-use outvote_client_dir::identities::Identities;
+use outvote_sdk::unstable::directory::files;
 use outvote_sdk::{KeyPair, PublicKey};
+use outvote_util::clock::now_us;
 use outvote_util::os;
 use std::path::PathBuf;
 
@@ -29,7 +28,7 @@ impl NewDevice {
         name: &str,
         label: Option<&str>,
     ) -> Result<Self, Error> {
-        let identities = Identities::of(&session.dir);
+        let identities = session.dir.identities();
         let path = identities.path(name);
         let backup = path.exists().then(|| path.with_extension(format!("{}.old", now_us())));
         if let Some(backup) = &backup {
@@ -56,7 +55,7 @@ impl NewDevice {
     /// other failure the key is kept, because it may still be added to the device list.
     pub(crate) fn roll_back(&self, error: Error) -> Error {
         if let (true, Ok(sender)) = (error.is_rejection(), self.session.sender()) {
-            let path = Identities::of(&self.session.dir).path(sender.name());
+            let path = self.session.dir.identities().path(sender.name());
             sender.forget_identity();
             // If the rename fails, the earlier key still exists under its backup name.
             let _ = self.backup.as_ref().map(|backup| os::rename(backup, path));
@@ -74,5 +73,5 @@ impl NewDevice {
 /// Marks all device list changes so far as seen, and makes this name the default identity.
 pub(crate) fn make_default(session: &ChatSession, devices: &mut DeviceState) -> Result<(), Error> {
     devices.mark_reviewed(session);
-    Ok(Identities::of(&session.dir).set_default(&devices.report.name)?)
+    Ok(session.dir.identities().set_default(&devices.report.name)?)
 }

@@ -2,17 +2,16 @@
 
 use crate::error::{Error, ErrorKind, Remedy};
 use crate::session::{ChatSession, LastReview, Reader, unexpected_response};
-use crate::store::KeyringData;
+use crate::store::{DEVICES, KeyringData};
 use outvote_chat_core::devices::{
     Chain, DeviceChainError, DeviceEntry, DeviceList, DeviceRecord, DeviceRefusal, MAX_CODES, MAX_DEVICES,
     OwnDevices,
 };
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_client_dir::clock::now_us;
-use outvote_client_dir::files;
-use outvote_client_dir::identities::DEVICES;
 use outvote_sdk::protocol::{BoundedVec, encode};
+use outvote_sdk::unstable::directory::files;
 use outvote_sdk::{KeyPair, PublicKey};
+use outvote_util::clock::now_us;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::sleep;

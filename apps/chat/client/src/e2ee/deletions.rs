@@ -7,7 +7,7 @@ use crate::session::ChatSession;
 use crate::store::Deletion;
 use outvote_chat_core::view::EDITABLE_US;
 use outvote_chat_core::{ChatOperation, Content, EntryView, MAX_PAGE};
-use outvote_client_dir::clock::now_us;
+use outvote_util::clock::now_us;
 
 /// A deletion that has not been committed after this time is taken to be rejected.
 const PENDING_US_MAX: u64 = 30 * DAY_US;

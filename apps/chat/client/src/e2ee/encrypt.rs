@@ -15,9 +15,9 @@ use outvote_chat_core::{
     Access, Attachment, ChatAnswer, ChatOperation, ChatQuestion, ReadMark, Refusal, Role, Title, is_name,
     sealed,
 };
-use outvote_client_dir::clock::now_us;
 use outvote_sdk::Digest;
 use outvote_sdk::protocol::{Blob, BoundedVec, Sequence, WallTime};
+use outvote_util::clock::now_us;
 
 /// How many key rotations are tried for one operation before backing off.
 const ROTATION_ATTEMPTS: usize = 4;

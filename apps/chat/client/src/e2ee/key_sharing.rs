@@ -10,9 +10,9 @@ use outvote_chat_core::sealed::{
     DecryptionKey, EncryptionStatus, KeyHistory, KeyRequest, MAX_SHARED_KEYS, RoomKey, RosterEntry, share,
 };
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_client_dir::clock::now_us;
 use outvote_sdk::protocol::{Blob, encode};
 use outvote_sdk::{Digest, PublicKey};
+use outvote_util::clock::now_us;
 use std::ops::RangeInclusive;
 
 const SECOND_US: u64 = 1_000_000;

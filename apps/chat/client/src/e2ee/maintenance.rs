@@ -8,7 +8,7 @@ use crate::session::ChatSession;
 use crate::store::{Keyring, KeyringData, OwnSecret};
 use outvote_chat_core::ChatOperation;
 use outvote_chat_core::sealed::{EncryptionStatus, KeyHistory, Rotation};
-use outvote_client_dir::clock::now_us;
+use outvote_util::clock::now_us;
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

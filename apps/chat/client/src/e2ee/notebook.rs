@@ -10,7 +10,6 @@ use crate::session::{ChatSession, Sent};
 use crate::store::{Hex, NotifyLevel, NotifyLevels};
 use outvote_chat_core::sealed::{MAX_SEALED_CONTENT_BYTES, Note, PinSet};
 use outvote_chat_core::{ChatOperation, MAX_PAGE, ReadMark, direct_name};
-use outvote_client_dir::moves::last_shared_block;
 use std::collections::BTreeMap;
 
 /// The notification levels, indexed by their number in a note.
@@ -113,7 +112,7 @@ impl Device {
     /// new entries get the indices of lost ones.
     async fn rewind_read_marks(&self, session: &ChatSession) -> Result<(), Error> {
         let Some(cluster) = self.keyring.read(|data| data.read_in.read()) else { return Ok(()) };
-        let last = last_shared_block(&session.dir, &cluster).0;
+        let last = session.dir.last_shared_block(&cluster).0;
         let mut marks = session.read_marks()?;
         for mark in &mut marks {
             mark.next = match self.reader.first_index_after(&mark.room, |entry| entry.sequence <= last).await

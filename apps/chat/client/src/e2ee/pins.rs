@@ -13,7 +13,7 @@ use outvote_chat_core::sealed::{
 };
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{MAX_PAGE, direct_name};
-use outvote_client_dir::clock::now_us;
+use outvote_util::clock::now_us;
 use std::collections::BTreeSet;
 
 /// How long a device that has just been linked waits for the pins of the device that linked it.

@@ -12,9 +12,9 @@ use outvote_chat_core::sealed::{
     RotationPlan, TITLE_WITHIN, VerificationError, VerifiedNames, is_random_name,
 };
 use outvote_chat_core::{ChatAnswer, ChatQuestion, RoomName};
-use outvote_client_dir::clock::now_us;
 use outvote_sdk::PublicKey;
 use outvote_sdk::protocol::{BoundedVec, Sequence};
+use outvote_util::clock::now_us;
 
 /// How many of the newest rotations are searched for a title.
 const TITLE_SEARCH_ROTATIONS: u64 = 8;

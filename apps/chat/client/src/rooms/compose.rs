@@ -6,9 +6,9 @@ use crate::session::{ChatSession, unexpected_response};
 use outvote_chat_core::sealed::primitives;
 use outvote_chat_core::view::{MessageId, Stamp};
 use outvote_chat_core::{ChatAnswer, ChatOperation, Content, direct_name};
-use outvote_client_dir::clock::now_us;
 use outvote_sdk::PublicKey;
 use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
+use outvote_util::clock::now_us;
 use std::time::Duration;
 use tokio::time::timeout;
 

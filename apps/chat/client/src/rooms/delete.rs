@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::session::ChatSession;
 use crate::store::{Deletion, Hex};
 use outvote_chat_core::{ChatAnswer, ChatOperation, Content, EntryView};
-use outvote_client_dir::clock::now_us;
+use outvote_util::clock::now_us;
 
 impl ChatSession {
     /// Deletes the message at `index`. `message` is its decrypted entry, if that could be fetched.

@@ -5,9 +5,7 @@ use crate::error::{Error, ErrorKind, Remedy};
 use crate::session::{ChatSession, Sent, check_name};
 use outvote_chat_core::devices::OfferCode;
 use outvote_chat_core::{ChatOperation, Invitation, InvitationState, InvitationStatus, Refusal};
-use outvote_client_dir::discovery::Anchor;
-use outvote_client_dir::identities::Identities;
-use outvote_client_dir::{ClientDir, discovery, files};
+use outvote_sdk::unstable::directory::{ClientDir, ClusterLocator};
 use outvote_sdk::{Digest, KeyPair};
 
 /// Parses an invitation link. Fails if it is incomplete, or is a link that adds a device.
@@ -21,6 +19,18 @@ pub fn parse_link(link: &str) -> Result<Invitation, Error> {
                 "this invitation link is incomplete. Copy all of it, or ask the sender for a new one",
             )
         }
+    })
+}
+
+/// Returns the part of an invitation link that leads to its cluster. `replicas` are addresses to
+/// ask besides those in the link.
+pub fn locator_in(link: &str, replicas: &[String]) -> Result<ClusterLocator, Error> {
+    Ok(ClusterLocator {
+        cluster: parse_link(link)?.cluster,
+        replicas: Invitation::replicas_in(link),
+        hints: Invitation::hints_in(link),
+        web_app: Invitation::web_address_in(link),
+        preferred: replicas.into(),
     })
 }
 
@@ -39,26 +49,15 @@ pub fn check_same_chat(dir: &ClientDir, invitation: &Invitation) -> Result<(), E
 /// Fetches and verifies the committee file of the link's chat, and installs it in the directory.
 /// `replicas` are addresses to ask besides those in the link.
 pub async fn install_committee(dir: &ClientDir, link: &str, replicas: &[String]) -> Result<(), Error> {
-    let invitation = parse_link(link)?;
-    let replicas = [replicas, &Invitation::replicas_in(link)].concat();
-    let web_app = Invitation::web_address_in(link);
-    if replicas.is_empty() && web_app.is_none() {
+    let locator = locator_in(link, replicas)?;
+    if replicas.is_empty() && locator.replicas.is_empty() && locator.web_app.is_none() {
         let message =
             "this link does not contain the chat's address. Copy the whole link, starting with http";
         return Err(Error::invalid_input(message).with_remedy(Remedy::GiveReplicaAddress));
     }
-    let anchor = Anchor::from_hints(&Invitation::hints_in(link));
-    let text = discovery::fetch_committee_file(
-        dir.connector(),
-        invitation.cluster,
-        anchor,
-        &replicas,
-        web_app.as_deref(),
-    )
-    .await?;
-    files::create_private_dir(dir.path())?;
+    let text = dir.fetch_committee(&locator).await?;
     // A URL that had to be repaired may be wrong, and later links would take their secrets there.
-    if let Some(url) = web_app.filter(|url| link.contains(&format!("{url}/#"))) {
+    if let Some(url) = locator.web_app.filter(|url| link.contains(&format!("{url}/#"))) {
         dir.set_web_address(&url)?;
     }
     Ok(dir.install_committee(&text)?)
@@ -67,12 +66,7 @@ pub async fn install_committee(dir: &ClientDir, link: &str, replicas: &[String])
 /// Returns true if the link names a cluster, a committee or an address that this directory does not
 /// know. Always false for a replica directory, which gets its committee file from its operator.
 pub fn is_link_newer(dir: &ClientDir, link: &str) -> Result<bool, Error> {
-    let file = dir.committee()?;
-    let anchor = Anchor::from_hints(&Invitation::hints_in(link));
-    let is_newer = parse_link(link)?.cluster != file.committee.cluster_id()
-        || anchor.is_some_and(|anchor| anchor.epoch > file.committee.epoch())
-        || Invitation::replicas_in(link).iter().any(|address| !file.addresses.contains(address));
-    Ok(is_newer && discovery::is_client_only(dir))
+    Ok(dir.is_behind(&locator_in(link, &[])?)?)
 }
 
 /// Updates the committee and the addresses of a directory that already belongs to a chat, also if
@@ -81,8 +75,7 @@ pub fn is_link_newer(dir: &ClientDir, link: &str) -> Result<bool, Error> {
 /// The link only says where to ask. The directory changes only if its own committee has authorised
 /// the new one, so a link to another chat cannot redirect it.
 pub async fn refresh_committee(dir: &ClientDir, link: &str, replicas: &[String]) -> Result<(), Error> {
-    let replicas = [replicas, &Invitation::replicas_in(link)].concat();
-    Ok(discovery::refresh(dir, &replicas, Invitation::web_address_in(link).as_deref()).await?)
+    Ok(dir.refresh(&locator_in(link, replicas)?).await?)
 }
 
 impl ChatSession {
@@ -96,7 +89,7 @@ impl ChatSession {
     ) -> Result<(Sent, InvitationStatus), Error> {
         check_same_chat(&self.dir, invitation)?;
         self.require_newest_rules().await?;
-        let identities = Identities::of(&self.dir);
+        let identities = self.dir.identities();
         let is_new = match &self.name {
             Some(name) => {
                 check_name(name)?;

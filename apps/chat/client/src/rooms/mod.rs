@@ -27,7 +27,9 @@ mod unread;
 mod upload;
 
 pub use crate::store::RoomNames;
-pub use join::{check_same_chat, install_committee, is_link_newer, parse_link, refresh_committee};
+pub use join::{
+    check_same_chat, install_committee, is_link_newer, locator_in, parse_link, refresh_committee,
+};
 pub(crate) use list::hide_notebook;
 pub use list::merge_rooms;
 pub use pages::{Page, Pages};

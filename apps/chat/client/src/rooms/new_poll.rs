@@ -5,9 +5,9 @@ use crate::error::Error;
 use crate::session::{ChatSession, unexpected_response};
 use outvote_chat_core::sealed::primitives;
 use outvote_chat_core::{ChatOperation, PollChoice, PollContent, Vote};
-use outvote_client_dir::clock::now_us;
 use outvote_sdk::PublicKey;
 use outvote_sdk::protocol::{Blob, BoundedVec, WallTime};
+use outvote_util::clock::now_us;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// A poll for [`ChatClient::open_poll`](crate::ChatClient::open_poll). It needs 2 to 12 choices.

@@ -7,7 +7,8 @@ use crate::session::{ChatSession, Reader, unexpected_response};
 use outvote_chat_core::sealed::EncryptedMessage;
 use outvote_chat_core::view::MessageItem;
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, EntryView, poll_digest};
-use outvote_client_dir::clock::{cluster_now_us, now_us};
+use outvote_sdk::unstable::directory::cluster_now_us;
+use outvote_util::clock::now_us;
 
 const NO_SUCH_POLL: &str = "no-such-poll";
 

@@ -1,11 +1,10 @@
 //! H39: follows a chat to a successor that its old machines could not authorise.
 
-use super::join::parse_link;
+use super::join::locator_in;
 use crate::error::{Error, ErrorKind, Remedy};
 use outvote_chat_core::Invitation;
 use outvote_chat_core::terminal::escape_name;
-use outvote_client_dir::ClientDir;
-use outvote_client_dir::discovery::{self, Anchor, Signer, Successor};
+use outvote_sdk::unstable::directory::{ClientDir, Signer, Successor};
 
 /// Returns the successor to which a link leads, if the link's cluster is unknown to the directory
 /// and claims to continue its chat. Fails if the directory's own cluster still has a quorum.
@@ -14,15 +13,12 @@ pub async fn find_successor(
     link: &str,
     replicas: &[String],
 ) -> Result<Option<Successor>, Error> {
-    let cluster = parse_link(link)?.cluster;
-    if dir.cluster_ids()?.contains(&cluster) || !(discovery::is_client_only(dir) || dir.has_replica()) {
+    let locator = locator_in(link, replicas)?;
+    if dir.cluster_ids()?.contains(&locator.cluster) || !(dir.is_client_only() || dir.has_replica()) {
         return Ok(None);
     }
-    let replicas = [replicas, &Invitation::replicas_in(link)].concat();
-    let anchor = Anchor::from_hints(&Invitation::hints_in(link));
-    let web_app = Invitation::web_address_in(link);
     // A link that leads nowhere is reported later, as one for another chat.
-    let found = Successor::find(dir, cluster, anchor, &replicas, web_app.as_deref()).await.ok().flatten();
+    let found = Successor::find(dir, &locator).await.ok().flatten();
     match found {
         Some(successor) if successor.is_rival() => Err(Error::new(
             ErrorKind::Tampering,
@@ -48,7 +44,7 @@ pub fn accept_successor(dir: &ClientDir, link: &str, successor: &Successor) -> R
 /// Fails if the directory's cluster has no quorum. Call this if the user wants to accept a
 /// successor, but has given a link to a cluster that the directory already knows.
 pub async fn check_has_quorum(dir: &ClientDir) -> Result<(), Error> {
-    let found = discovery::attendance(dir).await?;
+    let found = dir.attendance().await?;
     if found.reached >= found.quorum {
         return Ok(());
     }

@@ -5,13 +5,12 @@ use super::measured_file::MeasuredFile;
 use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use crate::session::{ChatSession, Frontend, Reader, Sent, transfer_error, unexpected_response};
-use crate::store::{LockedUpload, UploadRecord, UploadStep, UploadsDir};
+use crate::store::{LockedUpload, UPLOADS, UploadRecord, UploadStep, UploadsDir};
 use outvote_chat_core::sealed::FileKey;
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{
     Attachment, BlobAttachment, BlobRefusal, ChatAnswer, ChatOperation, ChatQuestion, Content, GivenApproval,
 };
-use outvote_client_dir::identities::UPLOADS;
 use outvote_sdk::Digest;
 use outvote_sdk::blobs::BlobId;
 use outvote_sdk::protocol::{Blob, BoundedVec, Sequence};

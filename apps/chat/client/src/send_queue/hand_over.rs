@@ -12,10 +12,9 @@ use crate::store::{Attempt, QueueDir, QueuedOperation};
 use outvote_chat_core::sealed::primitives;
 use outvote_chat_core::view::{MessageId, Stamp};
 use outvote_chat_core::{ChatOperation, ChatQuestion, Content, MAX_NOTIFIED, StoreMessage};
-use outvote_client_dir::Error as DirError;
-use outvote_client_dir::clock::now_us;
 use outvote_sdk::protocol::{Blob, BoundedVec, Nonce, Request, WallTime};
 use outvote_sdk::{Digest, PublicKey};
+use outvote_util::clock::now_us;
 use serde::Deserialize;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -138,7 +137,7 @@ impl ChatSession {
 
     fn is_handed_over(&self, queued: &QueuedOperation) -> Result<bool, Error> {
         let attempts = queued.attempts();
-        Ok(self.sender()?.outbox().handed_over().map_err(DirError::from)?.iter().any(|operation| {
+        Ok(self.sender()?.handed_over()?.iter().any(|operation| {
             matches!(ChatOperation::decode(operation), Ok(ChatOperation::PostContent { content, .. })
                 if attempts.iter().any(|attempt| attempt.content == Digest::of(&content)))
         }))
@@ -177,10 +176,9 @@ impl ChatSession {
         let Some(content) = content.and_then(Blob::new).filter(|_| may_follow) else { return Ok(false) };
         let after = self.dir.origin().number_of(sequence).0;
         queued.record_attempt(Attempt { after, content: Digest::of(&content) })?;
-        sender
-            .outbox()
-            .store_for_hand_over(ChatOperation::PostContent { room: room.into(), notify, content }.encode())
-            .map_err(DirError::from)?;
+        sender.store_for_hand_over(
+            ChatOperation::PostContent { room: room.into(), notify, content }.encode(),
+        )?;
         Ok(true)
     }
 
@@ -199,7 +197,7 @@ impl ChatSession {
             |nonce: &&u64| roll_call.includes_honest(nonces.iter().filter(|other| other == nonce).count());
         let Some(next) = nonces.iter().filter(is_vouched).max() else { return Ok(None) };
         let cluster = self.client().await?.committee().committee.cluster_id();
-        Ok(sender.outbox().sign_unexecuted(&cluster, Nonce(*next)).map_err(DirError::from)?)
+        Ok(sender.sign_unexecuted(&cluster, Nonce(*next))?)
     }
 
     /// Returns the number of replicas that report storing all of these requests.
@@ -215,7 +213,7 @@ impl ChatSession {
     /// overtake.
     pub(super) async fn wait_for_stores(&self) -> Result<(), Error> {
         let mut quorum_since = None;
-        while !self.sender()?.outbox().handed_over().map_err(DirError::from)?.is_empty() {
+        while !self.sender()?.handed_over()?.is_empty() {
             let roll_call = self.roll_call().await;
             let requests = self.unexecuted_requests(&roll_call).await?.unwrap_or_default();
             let is_overdue = roll_call.has_quorum()

@@ -9,12 +9,11 @@ use super::pipeline::{Pipeline, RequestResult, cancel_pending};
 use super::retry::RETRY_DELAY;
 use crate::error::{Error, ErrorKind};
 use crate::session::ChatSession;
-use crate::store::{ImportSessionFile, ImportedBlobs, ImportedMessages};
+use crate::store::{IMPORT_FOLDER, ImportSessionFile, ImportedBlobs, ImportedMessages};
 use outvote_chat_core::ChatAnswer;
 use outvote_chat_core::import::{Envelope, ImportPlan, PlannedBlob, PlannedOperation};
-use outvote_client_dir::ReplicaFile;
-use outvote_client_dir::files;
 use outvote_sdk::protocol::{Nonce, Sequence};
+use outvote_sdk::unstable::directory::files;
 use outvote_sdk::{Answer, Digest, KeyPair, PublicKey};
 use outvote_util::os::Lock;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -81,7 +80,7 @@ impl<'a> Importer<'a> {
     /// # Errors
     /// Fails if another import is running in the directory.
     pub fn lock(session: &'a ChatSession) -> Result<Self, Error> {
-        let directory = session.dir.path().join(ReplicaFile::ClientImport);
+        let directory = session.dir.application_path(IMPORT_FOLDER);
         files::create_private_dir(&directory)?;
         let path = directory.join("lock");
         let lock = Lock::dedicated(&path).map_err(|error| files::cannot("write", &path, &error))?;
@@ -200,7 +199,7 @@ impl<'a> Importer<'a> {
 }
 
 fn records(session: &ChatSession, folder: &str) -> PathBuf {
-    session.dir.path().join(ReplicaFile::ClientImport).join(folder)
+    session.dir.application_path(IMPORT_FOLDER).join(folder)
 }
 
 /// A part of an import, which must be finished before the next one starts.

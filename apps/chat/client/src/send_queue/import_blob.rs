@@ -13,9 +13,9 @@ use outvote_chat_core::sealed::FileKey;
 use outvote_chat_core::{
     Attachment, BlobAttachment, ChatAnswer, ChatOperation, Content, GivenApproval, Nick,
 };
-use outvote_client_dir::files;
 use outvote_sdk::blobs::{BlobId, Manifest, ManifestBuilder};
 use outvote_sdk::protocol::{Blob, BoundedVec, Sequence, decode, encode};
+use outvote_sdk::unstable::directory::files;
 use outvote_sdk::{Answer, Digest};
 use std::collections::BTreeMap;
 use std::fs::{self, File};

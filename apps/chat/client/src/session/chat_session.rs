@@ -6,17 +6,14 @@ use super::profile_cache::Profiles;
 use super::quorum::RollCall;
 use super::reader::{DecryptionContext, Reader};
 use crate::error::{Error, ErrorKind, Remedy};
-use crate::store::{Keyring, RoomNames};
+use crate::store::{DEVICES, KEYRING, Keyring, PER_CLUSTER, RoomNames, UNSENT, UPLOADS};
 use outvote_chat_core::Invitation;
 use outvote_chat_core::devices::Chain;
 use outvote_chat_core::view::MessageId;
-use outvote_client_dir::clock::{cluster_now_us, now_us};
-use outvote_client_dir::connection::connect;
-use outvote_client_dir::identities::{DEVICES, Identities, Identity, KEYRING, OUTBOX, UNSENT, UPLOADS};
-use outvote_client_dir::sending::Sender;
-use outvote_client_dir::{ClientDir, files};
 use outvote_sdk::protocol::{WallTime, decode};
+use outvote_sdk::unstable::directory::{ClientDir, Identity, Sender, cluster_now_us, files};
 use outvote_sdk::{Client, Digest, KeyPair, PublicKey};
+use outvote_util::clock::now_us;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -117,13 +114,13 @@ impl ChatSession {
     }
 
     pub(crate) fn identity(&self) -> Result<Identity, Error> {
-        Ok(Identities::of(&self.dir).load(self.name.as_deref())?)
+        Ok(self.dir.identities().load(self.name.as_deref())?)
     }
 
     /// Returns a reader that signs queries as the current user. In a demo or a replica directory,
     /// public rooms can be read without a user.
     pub async fn reader(&self) -> Result<Reader, Error> {
-        let me = Identities::of(&self.dir).key_if_any(self.name.as_deref())?;
+        let me = self.dir.identities().key_if_any(self.name.as_deref())?;
         let mut reader = self.bare_reader(me.map(|(_, keys)| keys)).await?;
         reader.clusters = self.clusters()?.into();
         reader.keyring = self.keyring()?;
@@ -159,7 +156,7 @@ impl ChatSession {
     pub async fn client(&self) -> Result<&Client, Error> {
         Ok(match self.sender.get() {
             Some(sender) => sender.client().await?,
-            None => self.connection.get_or_try_init(|| connect(&self.dir, None)).await?,
+            None => self.connection.get_or_try_init(|| self.dir.connect(None)).await?,
         })
     }
 
@@ -232,10 +229,10 @@ impl ChatSession {
         let cluster = self.dir.committee()?.committee.cluster_id();
         let Ok(me) = self.identity() else { return Ok(None) };
         match self.prepare_pending(&me, &cluster) {
-            Ok(()) => me.migrate_files(&cluster, &self.dir),
-            Err(error) if [OUTBOX, UNSENT, UPLOADS].contains(&extension) => return Err(error),
+            Ok(()) => me.migrate_files(&PER_CLUSTER, &cluster, &self.dir),
+            Err(error) if [Identity::OUTBOX, UNSENT, UPLOADS].contains(&extension) => return Err(error),
             // A full disk keeps the user from sending, but not from opening their other files.
-            Err(_) => me.migrate_only(&[extension], &cluster, &self.dir),
+            Err(_) => me.migrate_files(&[extension], &cluster, &self.dir),
         }
         Ok(Some(me.data_file(&cluster, extension)))
     }

@@ -4,10 +4,10 @@ use crate::error::Error;
 use crate::notice::Notice;
 use crate::store::RoomNames;
 use outvote_chat_core::{ChatAnswer, ChatOperation};
-use outvote_client_dir::ClientDir;
 use outvote_sdk::KeyPair;
 use outvote_sdk::client::untyped::Outcome;
 use outvote_sdk::committee::Committee;
+use outvote_sdk::unstable::directory::ClientDir;
 use std::pin::Pin;
 
 /// The callbacks of a [`ChatSession`](super::ChatSession).

@@ -7,7 +7,7 @@
 //! use outvote_chat_core::ChatOperation;
 //! use outvote_chat_client::session::{ChatSession, Frontend};
 //! use outvote_chat_client::{Error, Notice};
-//! use outvote_client_dir::ClientDir;
+//! use outvote_sdk::unstable::directory::ClientDir;
 //! use std::sync::Arc;
 //!
 //! struct Console;

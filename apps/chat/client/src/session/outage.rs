@@ -2,7 +2,6 @@
 
 use super::chat_session::ChatSession;
 use crate::notice::Notice;
-use outvote_client_dir::discovery::attendance;
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -18,7 +17,7 @@ impl ChatSession {
     /// This takes several seconds if one is unreachable. A demo is not checked.
     pub async fn check_quorum(&self) -> Option<Notice> {
         self.dir.committee().ok().filter(|file| !file.committee.demo)?;
-        let found = attendance(&self.dir).await.ok().filter(|found| found.reached < found.quorum)?;
+        let found = self.dir.attendance().await.ok().filter(|found| found.reached < found.quorum)?;
         Some(Notice::NoQuorum { has_successor: found.has_successor })
     }
 

@@ -4,13 +4,11 @@
 use super::chat_session::ChatSession;
 use super::outbox::substitute;
 use crate::error::{Error, ErrorKind};
-use crate::store::{Attempt, QueueDir, RoomNames, UploadsDir};
+use crate::store::{Attempt, QueueDir, RoomNames, UNSENT, UPLOADS, UploadsDir};
 use outvote_chat_core::{ChatOperation, Content, Reported};
-use outvote_client_dir::identities::{Identity, OUTBOX, UNSENT, UPLOADS};
-use outvote_client_dir::moves::{earlier_clusters, may_have_lost_blocks};
 use outvote_sdk::Digest;
-use outvote_sdk::client::Outbox;
 use outvote_sdk::protocol::{Blob, encode};
+use outvote_sdk::unstable::directory::Identity;
 use std::collections::BTreeMap;
 
 const DROPPED: &str = "it refers to a message that may have been lost when the chat moved to a successor. Check \
@@ -28,12 +26,12 @@ impl ChatSession {
             }
             detached
         };
-        let result = earlier_clusters(&self.dir).into_iter().try_for_each(|(before, last_shared)| {
+        let result = self.dir.earlier_clusters().into_iter().try_for_each(|(before, last_shared)| {
             let left = |extension| {
                 let is_left = |path: &std::path::PathBuf| {
                     path.exists()
                         && !me.data_file(cluster, extension).exists()
-                        && may_have_lost_blocks(&self.dir, &before)
+                        && self.dir.may_have_lost_blocks(&before)
                 };
                 Some(me.data_file(&before, extension)).filter(is_left)
             };
@@ -44,17 +42,12 @@ impl ChatSession {
                     Some(detached)
                 })?;
             }
-            if let Some(path) = left(OUTBOX) {
-                let outbox = Outbox::new(path, me.signer()).locking(&me.file);
-                // Sending reports a damaged file, which must not keep the user from reading.
-                if outbox.waiting().is_ok() {
-                    let replaced = outbox.replace_waiting(|bytes| {
-                        let operation = ChatOperation::decode(bytes).ok()?;
-                        let detached = detach(&operation).unwrap_or_else(|| substitute(operation.room()));
-                        (detached != operation).then(|| detached.encode())
-                    });
-                    replaced.map_err(outvote_client_dir::Error::from)?;
-                }
+            if left(Identity::OUTBOX).is_some() {
+                me.replace_waiting(&before, |bytes| {
+                    let operation = ChatOperation::decode(bytes).ok()?;
+                    let detached = detach(&operation).unwrap_or_else(|| substitute(operation.room()));
+                    (detached != operation).then(|| detached.encode())
+                })?;
             }
             left(UPLOADS).map_or(Ok(()), |path| UploadsDir(path).detach_replies())
         });

@@ -2,9 +2,8 @@
 
 use super::chat_session::ChatSession;
 use crate::error::Error;
-use crate::store::{NotifyLevels, load_by_room, write_json};
+use crate::store::{DRAFTS, NOTIFICATION_LEVELS, NotifyLevels, READ, load_by_room, write_json};
 use outvote_chat_core::ReadMark;
-use outvote_client_dir::identities::{DRAFTS, NOTIFICATION_LEVELS, READ};
 use std::collections::BTreeMap;
 
 impl ChatSession {

@@ -17,12 +17,12 @@ use outvote_chat_core::{
     ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MAX_PAGE, MessageView,
     NEWEST_RULES, Registration,
 };
-use outvote_client_dir::clock::now_us;
-use outvote_client_dir::{ClientDir, seen};
 use outvote_sdk::blobs::BlobId;
 use outvote_sdk::client::untyped::{QueryResponse, Watch};
 use outvote_sdk::protocol::{Domain, Sequence, SequenceOffset, WallTime};
+use outvote_sdk::unstable::directory::{ClientDir, ResponseRecord};
 use outvote_sdk::{Client, Digest, KeyPair, PublicKey};
+use outvote_util::clock::now_us;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -64,7 +64,7 @@ pub struct Reader {
     pub(super) clients: Domain,
     origin: SequenceOffset,
     dir: ClientDir,
-    pub(super) responses: Arc<seen::ResponseRecord>,
+    pub(super) responses: Arc<ResponseRecord>,
 }
 
 impl Reader {
@@ -90,7 +90,7 @@ impl Reader {
             clients,
             origin: dir.origin(),
             dir: dir.clone(),
-            responses: Arc::new(seen::ResponseRecord::new(dir, cluster)),
+            responses: Arc::new(ResponseRecord::new(dir, cluster)),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::json_file::write_json;
 use crate::error::{Error, ErrorKind};
-use outvote_client_dir::files;
+use outvote_sdk::unstable::directory::files;
 use outvote_util::os::Lock;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,8 +3,8 @@
 
 use super::json_file::write_json;
 use crate::error::{Error, ErrorKind};
-use outvote_client_dir::{Error as DirError, files};
 use outvote_sdk::KeyPair;
+use outvote_sdk::unstable::directory::{Error as DirError, files};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -3,9 +3,9 @@
 
 use super::imported_messages::Place;
 use outvote_chat_core::import::PlannedBlob;
-use outvote_client_dir::files;
 use outvote_sdk::Digest;
 use outvote_sdk::protocol::decode;
+use outvote_sdk::unstable::directory::files;
 use std::path::PathBuf;
 
 /// The directory with one small file for each imported message that has a blob.

@@ -2,9 +2,9 @@
 //! this record a later import would take it for a new one.
 
 use crate::error::Error;
-use outvote_client_dir::files;
 use outvote_sdk::Digest;
 use outvote_sdk::protocol::{decode, encode};
+use outvote_sdk::unstable::directory::files;
 use std::fs::{File, OpenOptions};
 use std::io::{ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! Saves values as JSON files.
 
 use crate::error::{Error, ErrorKind};
-use outvote_client_dir::files;
+use outvote_sdk::unstable::directory::files;
 use serde::Serialize;
 use std::path::Path;
 

@@ -4,8 +4,8 @@ use super::json_file::to_json;
 use super::keyring::KeyringData;
 use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
-use outvote_client_dir::files;
 use outvote_sdk::Digest;
+use outvote_sdk::unstable::directory::files;
 use outvote_util::os::Lock;
 use std::path::PathBuf;
 

@@ -2,6 +2,7 @@
 
 mod carry_over;
 mod cursor;
+pub(crate) mod file_names;
 mod import_session;
 mod imported_blobs;
 mod imported_messages;
@@ -21,6 +22,10 @@ mod uploads;
 mod verified_names;
 
 pub(crate) use cursor::{EventCursor, RoomCursor};
+pub(crate) use file_names::{
+    DEVICES, DRAFTS, EVENTS, IMPORT_FOLDER, KEYRING, NOTIFICATION_LEVELS, PER_CLUSTER, READ, RECOVERY_CODE,
+    UNSENT, UPLOADS,
+};
 pub(crate) use import_session::ImportSessionFile;
 pub(crate) use imported_blobs::ImportedBlobs;
 pub(crate) use imported_messages::ImportedMessages;

@@ -11,9 +11,9 @@
 use super::reply_id::ReplyId;
 use crate::error::{Error, ErrorKind, Remedy};
 use outvote_chat_core::ChatOperation;
-use outvote_client_dir::clock::now_us;
-use outvote_client_dir::files;
 use outvote_sdk::Digest;
+use outvote_sdk::unstable::directory::files;
+use outvote_util::clock::now_us;
 use outvote_util::os::{self, Lock, UnixMode as _};
 use std::fs::{File, TryLockError};
 use std::io::{Read as _, Write as _};

@@ -15,8 +15,8 @@ use super::json_file::write_json;
 use super::queue::QueueDir;
 use super::reply_id::ReplyId;
 use crate::error::{Error, ErrorKind};
-use outvote_client_dir::files;
 use outvote_sdk::Digest;
+use outvote_sdk::unstable::directory::files;
 use std::fs;
 use std::path::PathBuf;
 

@@ -6,7 +6,7 @@ use crate::error::CommandError;
 use outvote::PublicKey;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{Access, ChatAnswer, ChatQuestion, Role, RoomView};
-use outvote_operator::common::output::{confirm, note};
+use outvote_operator::unstable::console::{confirm, note};
 use outvote_util::shell::shell_word;
 use std::time::Duration;
 use tokio::time::timeout;

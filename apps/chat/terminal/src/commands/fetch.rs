@@ -7,7 +7,7 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::Content;
 use outvote_chat::terminal::escape_name;
-use outvote_operator::common::output::claim_stdout;
+use outvote_operator::unstable::console::claim_stdout;
 use outvote_text::is_unseen;
 use outvote_util::os;
 use serde_json::json;

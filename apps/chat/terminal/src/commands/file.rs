@@ -3,7 +3,7 @@
 use super::outgoing_file::{FileWarning, OutgoingFile, Source};
 use crate::error::CommandError;
 use outvote_chat::Attachment;
-use outvote_operator::common::output::note;
+use outvote_operator::unstable::console::note;
 use outvote_util::shell::shell_word;
 use std::path::Path;
 

@@ -10,8 +10,7 @@ use outvote_chat::view::Item;
 use outvote_chat::{ChatAnswer, ChatQuestion};
 use outvote_chat_client::rooms::Pages;
 use outvote_chat_client::session::unexpected_response;
-use outvote_operator::common::output;
-use outvote_operator::common::output::Output;
+use outvote_operator::unstable::console::{self, Output};
 use std::io::{ErrorKind, Write as _, stdout};
 
 /// Shows the messages of a room, oldest first.
@@ -80,7 +79,7 @@ impl History {
                 let text = match output {
                     Output::Text => escape_lines(&transcript.format_item(&item), 0),
                     Output::Json => match DisplayedMessage::with_details(&room, item, transcript.people()) {
-                        Some(message) => output::json(&message.to_json(&names)?)?,
+                        Some(message) => console::json(&message.to_json(&names)?)?,
                         None => continue,
                     },
                 };
@@ -105,7 +104,7 @@ pub(super) async fn unconfirmed_items(context: &CommandContext, room: &str) -> V
     match context.unconfirmed_entries(Some(room)).await {
         Ok(mut rooms) => items_of(rooms.remove(room).unwrap_or_default()),
         Err(error) => {
-            output::note(&format!("messages that are not confirmed yet could not be loaded: {error}"));
+            console::note(&format!("messages that are not confirmed yet could not be loaded: {error}"));
             Vec::new()
         }
     }

@@ -16,13 +16,11 @@ use outvote_chat::{
 };
 use outvote_chat_client::rooms::{check_same_chat, parse_link};
 use outvote_chat_client::session::{Sent, unexpected_response};
-use outvote_operator::common::address::{addresses_for_link, anchor_for_link, is_loopback_address};
-use outvote_operator::common::output::note;
-use outvote_operator::common::time_format::format_duration;
-use outvote_operator::common::web_address;
-use outvote_operator::overlay::GuestRoutes;
+use outvote_operator::unstable::console::note;
+use outvote_operator::unstable::links;
 use outvote_text::pasted::Kind;
 use outvote_util::shell::shell_word;
+use outvote_util::words::format_duration;
 use serde_json::json;
 use std::time::Duration;
 
@@ -118,7 +116,7 @@ impl Invite {
     async fn make_link(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let page = match self.page {
             Some(page) => page,
-            None => default_web_address(context, &context.folder.committee()?.addresses)?,
+            None => default_web_address(context)?,
         };
         let keys = KeyPair::generate().map_err(|error| {
             CommandError::failed(format!(
@@ -139,15 +137,14 @@ impl Invite {
         let invitation = Invitation { cluster: file.committee.cluster_id(), ticket: keys, inviter };
         let title = context.require_keyring()?.title(&room).map(|shown| shown.title).unwrap_or_default();
         let own = replica_keys(context.folder.path(), &file.committee).first().map(KeyPair::public_key);
-        let replicas = addresses_for_link(&file, own);
-        let hints = [anchor_for_link(&file), GuestRoutes::hints(context.folder.path(), &replicas)?].concat();
-        let link = invitation.link_with_hints(&page, &title, &replicas, &hints);
+        let locator = links::locator(&context.folder, own)?;
+        let link = invitation.link_with_hints(&page, &title, &locator.replicas, &locator.hints);
         if page == Invitation::NO_WEB_ADDRESS {
             note(&format!(
                 "Send your friends this link together with the command that uses it: outvote join 'LINK' --as NAME\n\
                  The link does not open in a browser, because this chat has no public web address. For that, set up \
                  HTTPS (docs/https.md), or pass an address with --page URL, such as {} for a browser on this machine.",
-                context.web_address()?.as_deref().unwrap_or(web_address::DEFAULT_URL)
+                context.web_address()?.as_deref().unwrap_or(links::DEFAULT_URL)
             ));
         }
         if self.history && context.is_encrypted(&room) {
@@ -184,11 +181,10 @@ impl Invite {
 }
 
 /// A loopback address would lead a guest's browser to the guest's own machine, so it is used only
-/// if all of the replicas, which have these `addresses`, run on this machine.
-fn default_web_address(context: &CommandContext, addresses: &[String]) -> Result<String, CommandError> {
-    let url = context.web_address()?.unwrap_or_else(|| web_address::DEFAULT_URL.into());
-    let is_useless =
-        web_address::is_local(&url) && !addresses.iter().all(|address| is_loopback_address(address));
+/// if all of the replicas run on this machine.
+fn default_web_address(context: &CommandContext) -> Result<String, CommandError> {
+    let url = context.web_address()?.unwrap_or_else(|| links::DEFAULT_URL.into());
+    let is_useless = links::is_local(&url) && !links::is_cluster_local(&context.folder)?;
     Ok(if is_useless { Invitation::NO_WEB_ADDRESS.into() } else { url })
 }
 

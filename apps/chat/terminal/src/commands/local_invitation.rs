@@ -7,8 +7,7 @@ use outvote::KeyPair;
 use outvote::protocol::WallTime;
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, LOBBY, Opens, ReadMark};
 use outvote_chat_client::session::invitation_required;
-use outvote_operator::common::identities::Identities;
-use outvote_operator::common::output::note;
+use outvote_operator::unstable::console::note;
 
 /// The lifetime of an invitation that `register` creates and redeems immediately.
 const INTERNAL_LINK_US: u64 = 3600 * 1_000_000;
@@ -49,7 +48,7 @@ async fn registered(context: &CommandContext, link: UnusedLink) -> Result<KeyPai
 }
 
 async fn create_invitation(context: &CommandContext) -> Result<Option<KeyPair>, CommandError> {
-    for name in Identities::of(&context.folder).names() {
+    for name in context.folder.dir().identities().names() {
         let inviter = CommandContext::new(context.folder.clone(), Some(name));
         if !may_invite(&inviter).await? {
             continue;

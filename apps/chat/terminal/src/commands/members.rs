@@ -11,7 +11,7 @@ use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
 use outvote_chat::{ChatOperation, PersonInRoom, Role};
 use outvote_chat_client::e2ee::Device;
-use outvote_operator::common::time_format::format_duration;
+use outvote_util::words::format_duration;
 use serde_json::json;
 
 /// Lists the members of a room, and the people who are banned from it.

@@ -12,7 +12,7 @@ use outvote_chat::terminal::escape_name;
 use outvote_chat::view::{EDITABLE_US, Item, MAX_SYMBOL_BYTES};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, PollContent};
 use outvote_chat_client::e2ee::Device;
-use outvote_operator::common::output::note;
+use outvote_operator::unstable::console::note;
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::timeout;

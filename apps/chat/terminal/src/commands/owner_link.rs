@@ -10,8 +10,7 @@ use outvote::client::untyped::Outcome;
 use outvote::keys::sign_author;
 use outvote::protocol::{Blob, Domain, Nonce, Operation, WallTime};
 use outvote_chat::{ChatOperation, GivenApproval, Invitation, InvitationState, owner_link_statement};
-use outvote_operator::common::address::{addresses_for_link, anchor_for_link};
-use outvote_operator::common::web_address;
+use outvote_operator::unstable::links;
 use serde_json::json;
 use std::sync::Arc;
 
@@ -41,15 +40,15 @@ impl OwnerLink {
         };
         let page = match self.page {
             Some(page) => page,
-            None => context.web_address()?.unwrap_or_else(|| web_address::DEFAULT_URL.into()),
+            None => context.web_address()?.unwrap_or_else(|| links::DEFAULT_URL.into()),
         };
         let UnusedLink { invitation, registration, has_owner } = UnusedLink::of(context, &member).await?;
         if let Some(registration) = registration {
             execute_as_link(context, &invitation.ticket, &registration).await?;
         }
-        let replicas = addresses_for_link(&file, Some(member.public_key()));
-        let link = invitation.link_with_hints(&page, "", &replicas, &anchor_for_link(&file));
-        let place = if web_address::is_local(&link) { " on this machine" } else { "" };
+        let locator = links::ClusterLocator::of(&file, Some(member.public_key()));
+        let link = invitation.link_with_hints(&page, "", &locator.replicas, &locator.hints);
+        let place = if links::is_local(&link) { " on this machine" } else { "" };
         let mut text = format!(
             "{link}\nOpen this link{place} to join the chat as this replica's owner. It works only once, so keep it private"
         );

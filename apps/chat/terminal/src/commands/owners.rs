@@ -13,7 +13,7 @@ use outvote_chat::{
     ChatAnswer, ChatError, ChatOperation, ChatQuestion, Decision, GivenApproval, UserUsage, explain_rejection,
 };
 use outvote_chat_client::session::unexpected_response;
-use outvote_client_dir::connection::{connect, settled};
+use outvote_sdk::unstable::directory::settled;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -147,7 +147,7 @@ impl<'a> LocalReplicas<'a> {
     async fn approve(&self, decision: Decision) -> Result<ChatAnswer, CommandError> {
         // A random session key suffices, because the operation carries the replica's signature.
         let session = KeyPair::generate().map_err(CommandError::failed)?;
-        let client = connect(&self.context.folder.dir(), Some(Arc::new(session))).await?;
+        let client = self.context.folder.dir().connect(Some(Arc::new(session))).await?;
         let now = WallTime(self.context.cluster_now_us().await);
         let mut waiting = None;
         let mut total = 0;

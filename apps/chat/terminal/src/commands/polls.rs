@@ -12,7 +12,7 @@ use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat_client::session::unexpected_response;
 use outvote_chat_client::{NewPoll, PollResult};
-use outvote_operator::common::files;
+use outvote_operator::unstable::console::replace_file;
 use outvote_util::shell::shell_word;
 use outvote_util::words::parse_duration;
 use std::path::PathBuf;
@@ -208,7 +208,7 @@ impl ShowResult {
         if let Some(file) = &self.save {
             let (entries, receipt) = context.certify_poll(&room, index).await?;
             let json = SavedPoll::write(&room, &entries, &receipt).map_err(CommandError::failed)?;
-            files::replace(file, json.as_bytes())?;
+            replace_file(file, json.as_bytes())?;
             saved = format!(
                 "\nthe result is in {}. Check it with `outvote receipt verify {} --committee FILE`",
                 file.display(),

@@ -7,7 +7,7 @@ use clap::{Args, ValueEnum};
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::ProfileChange;
 use outvote_chat_client::internal::picture_too_large;
-use outvote_operator::common::files;
+use outvote_operator::unstable::console::replace_file;
 use serde_json::json;
 use std::fs::File;
 use std::io::Read as _;
@@ -81,7 +81,7 @@ impl Profile {
                     "nothing was saved, because {name} has no picture that can be shown"
                 ))
             })?;
-            files::replace(file, &bytes)?;
+            replace_file(file, &bytes)?;
             picture = format!("saved in {}", file.display());
         }
         let text = format!(

@@ -10,7 +10,6 @@ use clap::Args;
 use outvote::unstable::encoding::MAX_REPLICAS;
 use outvote_chat::{ChatOperation, InvitationState, Refusal};
 use outvote_chat_client::session::check_name;
-use outvote_operator::common::identities::Identities;
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -39,7 +38,7 @@ impl Register {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         check_name(&self.name)?;
         let folder = context.folder_for_keys()?.clone();
-        let identities = Identities::of(&folder);
+        let identities = folder.dir().identities();
         let is_adopted = adopt(&folder, &self.name)?;
         let (identity, is_new) = identities.load_or_create(&self.name)?;
         let name = identity.name;

@@ -9,7 +9,7 @@ use clap::{Args, ValueEnum};
 use outvote::protocol::WallTime;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatOperation, Restriction};
-use outvote_operator::common::time_format::format_duration;
+use outvote_util::words::format_duration;
 use std::time::Duration;
 
 /// Makes somebody an owner, a moderator or a member of a room.

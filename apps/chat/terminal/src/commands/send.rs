@@ -11,9 +11,8 @@ use clap::Args;
 use outvote_chat::ChatAnswer;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::session::{Sent, unexpected_response};
-use outvote_operator::common::files;
-use outvote_operator::common::output::note;
-use outvote_operator::common::stopping::unless_stopped;
+use outvote_operator::unstable::commands::unless_stopped;
+use outvote_operator::unstable::console::{note, replace_file};
 use serde_json::json;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -105,7 +104,7 @@ impl Send {
             let kept =
                 match OldReceipts::new(&reader, &room).fetch(*index, block, *position, vec![payload]).await {
                     Ok(Some(receipt)) => {
-                        files::replace(file, receipt.to_json().as_bytes()).map_err(CommandError::from)
+                        replace_file(file, receipt.to_json().as_bytes()).map_err(CommandError::from)
                     }
                     Ok(None) => Err(CommandError::failed("the replicas no longer store its block")),
                     Err(error) => Err(error.into()),

@@ -2,19 +2,17 @@
 
 use super::invitations;
 use crate::error::CommandError;
+use crate::home::{JOINED_HOME, client_home};
 use outvote::NodeDir;
-use outvote_chat::Invitation;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::rooms::{
     accept_successor, check_has_quorum, check_same_chat, consent_needed, describe_signer, find_successor,
-    install_committee, is_link_newer, parse_link, refresh_committee,
+    install_committee, is_link_newer, locator_in, parse_link, refresh_committee,
 };
-use outvote_operator::common::discovery::{Successor, is_client_only};
-use outvote_operator::common::failure::Failure;
-use outvote_operator::common::home_dir::{HomeDir, JOINED_HOME};
-use outvote_operator::common::output::{confirm, note};
-use outvote_operator::common::time_format::minute;
-use outvote_operator::overlay::{GuestRoutes, RelayOptions, connector_of};
+use outvote_operator::unstable::commands::{Failure, HomeDir};
+use outvote_operator::unstable::console::{confirm, minute, note};
+use outvote_operator::unstable::links::{LinkRoutes, RelayOptions};
+use outvote_sdk::unstable::directory::Successor;
 use std::path::PathBuf;
 
 /// Lets `outvote chat join LINK` work on a new machine, like `outvote join`. Sets `home` to the
@@ -23,8 +21,8 @@ pub(crate) async fn prepare_join(home: &mut Option<PathBuf>, room_or_link: &str)
     if invitations::read(room_or_link).is_none() {
         return Ok(());
     }
-    let folder = if home.is_none() && HomeDir::for_clients().has_committee()? {
-        HomeDir::for_clients()
+    let folder = if home.is_none() && client_home().has_committee()? {
+        client_home()
     } else {
         HomeDir::new(home.get_or_insert_with(|| JOINED_HOME.into()).clone())
     };
@@ -53,12 +51,12 @@ pub(crate) async fn set_up_from_link(
     if NodeDir::new(folder.path()).config().exists() {
         return Ok(());
     }
-    let known = [Invitation::replicas_in(link).as_slice(), replicas].concat();
-    let routes = GuestRoutes::new(&known, &Invitation::hints_in(link), relays)?;
-    let dir = folder.dir().through(routes.connector(folder.path(), invitation.cluster)?);
+    let locator = locator_in(link, replicas)?;
+    let routes = LinkRoutes::new(folder, &locator, relays)?;
+    let dir = routes.dir()?;
     note("Contacting the chat's replicas...");
     install_committee(&dir, link, replicas).await?;
-    Ok(routes.save(folder.path())?)
+    Ok(routes.save()?)
 }
 
 /// Updates a guest's committee, addresses and relays if the link has news. A failure to reach the
@@ -72,32 +70,17 @@ async fn update_from_link(
 ) -> Result<(), CommandError> {
     let dir = folder.dir();
     let invitation = parse_link(link)?;
-    let hints = Invitation::hints_in(link);
     // A link changes nothing in a replica directory, unless its users follow a successor.
-    let is_operator = !is_client_only(&dir);
+    let is_operator = !dir.is_client_only();
     if is_operator && (!dir.has_replica() || check_same_chat(&dir, &invitation).is_ok()) {
         return Ok(());
     }
-    let known = [Invitation::replicas_in(link).as_slice(), replicas].concat();
-    let routes = GuestRoutes::extend(folder.path(), &known, &hints, relays)?;
-    if !is_operator && routes.is_none() && replicas.is_empty() && !is_link_newer(&dir, link)? {
+    let locator = locator_in(link, replicas)?;
+    let routes = LinkRoutes::new(folder, &locator, relays)?;
+    if !is_operator && !routes.has_news() && replicas.is_empty() && !is_link_newer(&dir, link)? {
         return Ok(());
     }
-    // The folder's own connector stays unused until the new committee and routes are saved.
-    let connector = if check_same_chat(&dir, &invitation).is_err() {
-        GuestRoutes::connector_to_other_cluster(
-            folder.path(),
-            invitation.cluster,
-            &known,
-            &hints,
-            routes.as_ref(),
-        )?
-    } else if let Some(routes) = &routes {
-        routes.connector(folder.path(), invitation.cluster)?
-    } else {
-        connector_of(folder.path().into())
-    };
-    let dir = dir.through(connector);
+    let dir = routes.dir()?;
     note("Contacting the chat's replicas...");
     let mut refreshed = if is_operator { Ok(()) } else { refresh_committee(&dir, link, replicas).await };
     if let Some(successor) = find_successor(&dir, link, replicas).await? {
@@ -119,8 +102,8 @@ async fn update_from_link(
         note(&format!("warning: the list of replicas was not updated: {failure}"));
     });
     // Routes are saved only once they have led to this directory's own chat.
-    if let Some(routes) = routes.filter(|_| refreshed.is_ok() && check_same_chat(&dir, &invitation).is_ok()) {
-        routes.save(folder.path())?;
+    if refreshed.is_ok() && check_same_chat(&dir, &invitation).is_ok() {
+        routes.save()?;
     }
     Ok(())
 }

@@ -16,7 +16,7 @@ use outvote_chat::terminal::{escape_lines, escape_name};
 use outvote_chat::view::{Item, People, Timeline, subject_of, targets_another_entry};
 use outvote_chat::{ChatAnswer, ChatQuestion, EntryView, MAX_PAGE};
 use outvote_chat_client::session::{Reader, unexpected_response};
-use outvote_operator::common::files;
+use outvote_operator::unstable::console::replace_file;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
@@ -56,7 +56,7 @@ impl Show {
                 let receipt =
                     OldReceipts::new(&reader, &room).fetch(index, block, entry.position, payloads).await?;
                 let receipt = receipt.ok_or_else(|| CommandError::failed(RECEIPT_FORGOTTEN))?;
-                files::replace(file, receipt.to_json().as_bytes())?;
+                replace_file(file, receipt.to_json().as_bytes())?;
                 format!("its receipt is in {}{}", file.display(), secret_hint(secret))
             }
             (Some(_), None) => format!("its receipt: {}", receipt_command(&typed, index)),

@@ -6,9 +6,8 @@ use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::MAX_PAGE;
 use outvote_chat::view::MessageId;
-use outvote_operator::common::output;
-use outvote_operator::common::output::Output;
-use outvote_operator::process::StopSignal;
+use outvote_operator::unstable::commands::StopSignal;
+use outvote_operator::unstable::console::{self, Output};
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::time::Duration;
@@ -91,7 +90,7 @@ impl Tail {
                 Err(failure) if failure.is_rejection() => return Err(failure),
                 Err(failure) => {
                     if !is_offline {
-                        output::note(&format!("{failure}; trying again"));
+                        console::note(&format!("{failure}; trying again"));
                     }
                     is_offline = true;
                 }
@@ -126,11 +125,11 @@ fn show(
     let text = match output {
         Output::Text => transcript.format_item(&item),
         Output::Json => match DisplayedMessage::with_details(room, item, transcript.people()) {
-            Some(message) => output::json(&message)?,
+            Some(message) => console::json(&message)?,
             None => return Ok(true),
         },
     };
-    match output::try_line(&text) {
+    match console::try_line(&text) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
         Err(error) => Err(CommandError::failed(error)),

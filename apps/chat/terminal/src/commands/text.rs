@@ -2,8 +2,7 @@
 
 use crate::error::CommandError;
 use outvote_chat::MAX_TEXT_BYTES;
-use outvote_operator::common::output::note;
-use outvote_operator::process::END_OF_INPUT;
+use outvote_operator::unstable::console::{END_OF_INPUT, note};
 use std::io;
 use std::io::{IsTerminal as _, Read as _};
 

@@ -7,8 +7,8 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::{DeviceState, LinkOffer};
-use outvote_operator::common::output::note;
-use outvote_operator::common::web_address;
+use outvote_operator::unstable::console::note;
+use outvote_operator::unstable::links;
 use serde_json::json;
 
 /// Shows a pairing code for adding another device to your name, then asks you to confirm that
@@ -30,7 +30,7 @@ impl Add {
         let code = offer.code();
         if let Some(page) = self.page.or(context.web_address()?) {
             qr_code::show(&code.link(&page));
-            let place = if web_address::is_local(&page) { " on this machine" } else { "" };
+            let place = if links::is_local(&page) { " on this machine" } else { "" };
             note(&format!("In a browser{place}, open {}", code.link(&page)));
         }
         note(&format!(

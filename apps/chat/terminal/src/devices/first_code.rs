@@ -7,7 +7,7 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use outvote_chat_client::Notice;
 use outvote_chat_client::session::ChatSession;
-use outvote_operator::common::output::{confirm, note};
+use outvote_operator::unstable::console::{confirm, note};
 use std::io::{IsTerminal as _, stderr, stdin, stdout};
 use std::time::Duration;
 use tokio::time::timeout;

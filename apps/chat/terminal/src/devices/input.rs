@@ -2,8 +2,7 @@
 
 use crate::error::CommandError;
 use outvote_chat::devices::RecoveryCode;
-use outvote_operator::common::output::note;
-use outvote_operator::process::END_OF_INPUT;
+use outvote_operator::unstable::console::{END_OF_INPUT, note};
 use outvote_text::pasted::Kind;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, stdin};
 use tokio::task::spawn_blocking;

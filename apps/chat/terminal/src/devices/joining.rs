@@ -8,7 +8,7 @@ use clap::Args;
 use outvote_chat::devices::OfferCode;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::LinkProgress;
-use outvote_operator::common::output::note;
+use outvote_operator::unstable::console::note;
 use outvote_text::pasted::Kind;
 use outvote_util::shell::shell_word;
 use serde_json::json;

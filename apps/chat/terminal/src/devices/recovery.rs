@@ -14,7 +14,7 @@ use outvote_chat::devices::{Chain, RecoveryCode};
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::{DeviceState, Recovery};
 use outvote_chat_client::session::ChatSession;
-use outvote_operator::common::output::note;
+use outvote_operator::unstable::console::note;
 use serde_json::json;
 
 const NOT_YOURS: &str =

@@ -10,7 +10,7 @@ use outvote::protocol::WallTime;
 use outvote_chat::devices::{Chain, DeviceRecord};
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::DeviceState;
-use outvote_operator::common::output::{confirm, note};
+use outvote_operator::unstable::console::{confirm, note};
 use serde_json::json;
 
 /// The minimum number of hexadecimal digits in a key prefix that selects a device.

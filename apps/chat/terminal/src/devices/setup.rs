@@ -4,8 +4,7 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::devices::MAX_DEVICE_LABEL_BYTES;
-use outvote_client_dir::Error as DirError;
-use outvote_operator::common::home_dir::existing_cluster_hint;
+use outvote_sdk::unstable::directory::Error as DirError;
 
 /// The `--label` option of a new device.
 #[derive(Debug, Args)]
@@ -31,9 +30,7 @@ pub(super) fn check_folder(context: &CommandContext) -> Result<(), CommandError>
         file into a directory here, and pass the directory with --home";
     match context.folder.dir().committee_path() {
         // Starting a demo, which the general advice suggests, would not help a new device.
-        Err(error @ DirError::NoCommittee { .. })
-            if existing_cluster_hint(context.folder.path()).is_none() =>
-        {
+        Err(error @ DirError::NoCommittee { .. }) if context.folder.existing_cluster_hint().is_none() => {
             Err(CommandError::usage(format!("{error}. {hint}")))
         }
         _ => context.folder_for_keys().map(drop),

@@ -8,8 +8,7 @@ use outvote_chat::view::{Item, People};
 use outvote_chat_client::internal::poll_text;
 use outvote_chat_client::session::Reader;
 use outvote_chat_client::{ChoiceResult, PollResult};
-use outvote_operator::common::output::note;
-use outvote_operator::common::time_format::minute;
+use outvote_operator::unstable::console::{minute, note};
 use serde_json::{Value, json};
 
 /// A timeline item, with its result if it is a poll.

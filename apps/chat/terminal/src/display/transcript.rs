@@ -9,8 +9,8 @@ use outvote::protocol::WallTime;
 use outvote_chat::import::{LogTime, read_stamp};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::view::{ChangeItem, Item, MessageItem, People};
-use outvote_operator::common::output::note;
-use outvote_operator::common::time_format::{DAY_US, is_in_future};
+use outvote_operator::unstable::console::note;
+use outvote_util::clock::{DAY_US, is_in_future};
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdout};
 

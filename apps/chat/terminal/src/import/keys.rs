@@ -3,10 +3,9 @@
 
 use crate::error::CommandError;
 use outvote::{KeyPair, PublicKey};
-use outvote_client_dir::ReplicaFile;
-use outvote_operator::common::files;
-use outvote_operator::common::home_dir::HomeDir;
-use outvote_operator::common::identities::Identities;
+use outvote_chat_client::internal::IMPORT_FOLDER;
+use outvote_operator::unstable::commands::HomeDir;
+use outvote_sdk::unstable::directory::files;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -123,7 +122,7 @@ impl NickKeys {
 /// Users who import their log before registering thus keep their name. Returns true if a key was
 /// adopted.
 pub(crate) fn adopt(folder: &HomeDir, name: &str) -> Result<bool, CommandError> {
-    let identities = Identities::of(folder);
+    let identities = folder.dir().identities();
     if identities.path(name).exists() {
         return Ok(false);
     }
@@ -134,7 +133,7 @@ pub(crate) fn adopt(folder: &HomeDir, name: &str) -> Result<bool, CommandError> 
 
 /// Returns the path of the key file.
 pub(super) fn file(folder: &HomeDir) -> PathBuf {
-    folder.path().join(ReplicaFile::ClientImport).join("nicks.json")
+    folder.dir().application_path(IMPORT_FOLDER).join("nicks.json")
 }
 
 /// Decodes a key pair. Returns `None` unless the stored public key matches the secret.

@@ -34,11 +34,8 @@ use outvote_chat::import::{ImportPlan, Message};
 use outvote_chat::{composed, is_name};
 use outvote_chat_client::send_queue::{ImportMode, ImportOutcome, Importer};
 use outvote_chat_client::session::{Reader, invitation_required};
-use outvote_operator::common::identities::Identities;
-use outvote_operator::common::output::{Output, confirm, note};
-use outvote_operator::common::progress::bar;
-use outvote_operator::common::seen;
-use outvote_operator::process::StopSignal;
+use outvote_operator::unstable::commands::StopSignal;
+use outvote_operator::unstable::console::{Output, bar, confirm, note};
 use report::{Run, Summary};
 use room::Found;
 use std::path::PathBuf;
@@ -163,7 +160,7 @@ impl Import {
             keys.make(new_names.iter().filter(|name| !planned.names.own.contains_key(*name)))?;
             run.outcome = self.send(&importer, planned, &keys, mode, output).await?;
             run.session = Some(run.outcome.session.to_hex());
-            seen::note(folder, reader.client().committee(), run.outcome.last_block);
+            folder.dir().note_seen(reader.client().committee(), run.outcome.last_block);
             keys.mark_registered(&new_names)?;
         }
         run.seconds = started.elapsed().as_secs_f64();
@@ -282,7 +279,7 @@ impl Import {
     ) -> Result<Planned, CommandError> {
         let is_new_room = audience.is_new;
         let is_encrypted = audience.privacy == Privacy::Encrypted;
-        let identities = Identities::of(&context.folder);
+        let identities = context.folder.dir().identities();
         let importer = identities.key_if_any(context.chosen_name())?;
         let poster = match is_encrypted || reader.is_invitation_only().await? {
             true => {

@@ -10,7 +10,7 @@ use crate::parsers::Differences;
 use outvote_chat::import::ImportPlan;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::send_queue::ImportOutcome;
-use outvote_operator::common::output::{Output, note};
+use outvote_operator::unstable::console::{Output, note};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -14,7 +14,7 @@ use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, R
 use outvote_chat_client::rooms::Pages;
 use outvote_chat_client::send_queue::Importer;
 use outvote_chat_client::session::{ChatSession, Reader};
-use outvote_operator::common::output::note;
+use outvote_operator::unstable::console::note;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::task::JoinSet;

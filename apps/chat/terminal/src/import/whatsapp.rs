@@ -9,7 +9,7 @@ use crate::error::CommandError;
 use crate::output::counted;
 use crate::parsers::{WhatsAppChat, WhatsAppError};
 use outvote_chat::{composed, is_name};
-use outvote_operator::common::output::note;
+use outvote_operator::unstable::console::note;
 
 pub(super) fn read(source: &Source, options: &Reading) -> Result<Parsed, CommandError> {
     let file = &source.name;

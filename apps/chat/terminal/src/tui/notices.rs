@@ -7,7 +7,6 @@ use outvote_chat::Content;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat_client::internal::poll_text;
 use outvote_chat_client::session::{NotifyLevel, NotifyLevels};
-use outvote_operator::common::home_dir::is_set;
 use ratatui::crossterm::event::{DisableFocusChange, EnableFocusChange};
 use ratatui::crossterm::execute;
 use ratatui::crossterm::style::Print;
@@ -53,7 +52,7 @@ impl Notices {
             // Untrusted text is escaped so that it cannot end the sequence early. It also never
             // comes first, because some terminals treat a leading number as a command.
             let mut notification = format!("\u{1b}]9;Outvote: {}\u{7}", notification_text(one));
-            if is_set("TMUX") {
+            if std::env::var_os("TMUX").is_some_and(|value| !value.is_empty()) {
                 // tmux forwards only wrapped escape sequences, and only with `allow-passthrough
                 // on`.
                 notification = format!("\u{1b}Ptmux;\u{1b}{notification}\u{1b}\\");

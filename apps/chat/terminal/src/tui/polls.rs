@@ -3,7 +3,7 @@
 use super::worker::Update;
 use outvote_chat::{EntryView, PollTag};
 use outvote_chat_client::session::Reader;
-use outvote_operator::common::time_format::now_us;
+use outvote_util::clock::now_us;
 use std::collections::BTreeMap;
 use tokio::sync::mpsc;
 

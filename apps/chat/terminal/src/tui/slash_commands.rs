@@ -3,9 +3,9 @@
 
 use super::Tui;
 use crate::commands::Command;
+use crate::text_argument::TextArgument;
 use clap::{Args as _, FromArgMatches as _, Subcommand as _};
 use outvote_chat::terminal::escape;
-use outvote_operator::common::text_arguments::arguments_before_text;
 
 /// `/file` stands for `send --file`, because a slash command that ends with a text accepts no
 /// options.
@@ -53,7 +53,7 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<Command, String> {
 
     let uses_current_room = takes_room(subcommand);
     let is_file = typed == FILE;
-    let before_text = arguments_before_text(name);
+    let before_text = TextArgument::of(name).map(|text| text.position);
     // The text argument is the whole rest of the line, whatever it contains.
     let single = before_text
         .map_or(usize::MAX, |before| before - usize::from(uses_current_room) + usize::from(is_file));
@@ -119,7 +119,7 @@ fn help_text(command: &clap::Command) -> String {
     let about = |help: Option<&clap::builder::StyledStr>| help.map(ToString::to_string).unwrap_or_default();
     let mut description = format!("{}: {}", usage(command), about(command.get_about()));
     // Commands that end with a text accept no options.
-    let has_options = arguments_before_text(command.get_name()).is_none();
+    let has_options = TextArgument::of(command.get_name()).is_none();
     let options = command.get_arguments().filter(|argument| argument.get_long().is_some() && has_options);
     for option in options {
         let takes_value = option.get_action().takes_values();

@@ -13,7 +13,7 @@ use outvote_chat_client::PollResult;
 use outvote_chat_client::internal::RoomMarks;
 use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::session::NotifyLevel;
-use outvote_operator::common::cluster_status::ClusterStatus;
+use outvote_operator::unstable::commands::ClusterStatus;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 

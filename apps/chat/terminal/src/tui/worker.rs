@@ -14,8 +14,7 @@ use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::internal::RoomMarks;
 use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::session::Reader;
-use outvote_operator::common::cluster_report;
-use outvote_operator::common::cluster_status::ClusterStatus;
+use outvote_operator::unstable::commands::ClusterStatus;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -310,10 +309,7 @@ async fn gather(
 ) {
     loop {
         let started = Instant::now();
-        let mut status = cluster_report::gather_with(reader.client()).await;
-        if let Ok(status) = &mut status {
-            cluster_report::add_machine_names(status, &machines);
-        }
+        let status = ClusterStatus::fetch(reader.client(), &machines).await;
         let marks = read.borrow().clone();
         let listing = async {
             if let Some(device) = Device::of(&reader) {

@@ -8,7 +8,7 @@ use outvote::Digest;
 use outvote_chat::{Attachment, ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_chat_client::session::{ChatSession, Frontend};
 use outvote_chat_client::{ChatClient, ErrorKind, Event, Events, Message, Notice, Remedy};
-use outvote_operator::common::home_dir::HomeDir;
+use outvote_operator::unstable::commands::HomeDir;
 use outvote_testkit::{Demo, PATIENCE};
 use std::fs;
 use std::io::{self, Cursor, Read, Seek, SeekFrom};

@@ -1,8 +1,7 @@
 //! Tests where the command-line client stores users' keys, and how it finds them again.
 
 use crate::PROGRAM;
-use outvote_operator::common::home_dir::HomeDir;
-use outvote_operator::common::identities::Identities;
+use outvote_operator::unstable::commands::HomeDir;
 use outvote_testkit::{Demo, PATIENCE, Stage, cannot_be_done_here, until};
 use std::fs::{self, File};
 use std::path::Path;
@@ -45,7 +44,7 @@ fn keys_work_without_case_sensitive_names_or_locks_on_read_only_files() {
     assert_eq!(demo.json(&["chat", "register", "Ada"])["key"], first["key"]);
     // Users from before rules version 11 can have such names.
     let one = first["file"].as_str().unwrap();
-    let other = Identities::of(&HomeDir::new(demo.stage.path("demo"))).path("ada");
+    let other = HomeDir::new(demo.stage.path("demo")).dir().identities().path("ada");
     assert!(!other.ends_with("ada.key") && !other.ends_with("Ada.key"), "{other:?}");
     let reserved = demo.json(&["chat", "register", "con"]);
     assert!(reserved["file"].as_str().unwrap().ends_with("%63%6f%6e.key"), "{reserved}");

@@ -4,7 +4,7 @@ use crate::PROGRAM;
 use outvote_chat::demo_replacement;
 use outvote_chat_client::{ChatClient, NewPoll, PollResult};
 use outvote_node::Behaviour;
-use outvote_operator::common::home_dir::HomeDir;
+use outvote_operator::unstable::commands::HomeDir;
 use outvote_testkit::{Demo, PATIENCE, until};
 use tokio::runtime::Runtime;
 use tokio::task::JoinSet;

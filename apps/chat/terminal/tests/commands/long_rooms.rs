@@ -6,7 +6,7 @@ use outvote::protocol::{Blob, BoundedVec, WallTime};
 use outvote_chat::view::{MessageId, Stamp};
 use outvote_chat::{ChatOperation, Content};
 use outvote_chat_client::session::ChatSession;
-use outvote_operator::common::home_dir::HomeDir;
+use outvote_operator::unstable::commands::HomeDir;
 use outvote_testkit::Demo;
 use serde_json::Value;
 use std::fs;

@@ -7,8 +7,7 @@ use outvote::{Client, Cluster};
 use outvote_chat::{Access, Chat, ChatOperation, Content, NEWEST_RULES, routes};
 use outvote_chat_client::session::{ChatSession, Frontend};
 use outvote_chat_client::{ErrorKind, Notice};
-use outvote_operator::common::home_dir::HomeDir;
-use outvote_operator::common::identities::Identities;
+use outvote_operator::unstable::commands::HomeDir;
 use outvote_testkit::Stage;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -34,7 +33,7 @@ impl Frontend for Impatient {
 
 /// Registers Ada and posts a message, as a client of the chat's own rules version did.
 async fn write_under_old_rules(home: &HomeDir) {
-    let (ada, _) = Identities::of(home).load_or_create("ada").unwrap();
+    let (ada, _) = home.dir().identities().load_or_create("ada").unwrap();
     let client = Client::builder(home.committee().unwrap()).identity(ada.signer()).connect().await.unwrap();
     for operation in [
         ChatOperation::Register { name: "ada".into() },

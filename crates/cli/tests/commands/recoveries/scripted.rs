@@ -5,10 +5,11 @@ use super::model::Kind::{CreatePrivate, Direct, Invite, JoinByLink, NewCode, Rem
 use super::model::{ADA, BEN, EVE};
 use outvote::Digest;
 use outvote::client::Outbox;
+use outvote::unstable::directory::Identity;
 use outvote_chat::{ChatOperation, Content};
+use outvote_chat_client::internal::UNSENT;
 use outvote_chat_client::{ChatClient, Event, Notice};
 use outvote_operator::common::home_dir::HomeDir;
-use outvote_operator::common::identities::{Identities, OUTBOX, UNSENT};
 use outvote_session::handovers_in;
 use outvote_testkit::{KillOnDrop, PATIENCE, until};
 use outvote_types::{Blob, BoundedVec, MigrationCertificate, Signature, encode};
@@ -201,9 +202,9 @@ fn a_renaming_survives_although_a_returning_member_has_repeated_the_old_title() 
 /// through the send queue, long after the backup.
 fn leave_pending(world: &World, operation: &ChatOperation, queued: bool) {
     let dir = HomeDir::new(world.stage.path(EVE)).dir();
-    let eve = Identities::of(&dir).load(None).unwrap();
+    let eve = dir.identities().load(None).unwrap();
     let cluster = dir.cluster_ids().unwrap()[0];
-    Outbox::new(eve.data_file(&cluster, OUTBOX), eve.signer()).store(operation.encode()).unwrap();
+    Outbox::new(eve.data_file(&cluster, Identity::OUTBOX), eve.signer()).store(operation.encode()).unwrap();
     if let (ChatOperation::PostContent { content, .. }, true) = (operation, queued) {
         let text = format!("{}\n1000 {}", hex::encode(operation.encode()), Digest::of(content).to_hex());
         fs::write(eve.data_file(&cluster, UNSENT).join(world.new_id().to_string()), text).unwrap();

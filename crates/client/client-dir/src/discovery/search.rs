@@ -68,7 +68,7 @@ impl Search {
         for (response, source) in requests.join_all().await {
             match response {
                 Ok(found) if found.chain.mentions(self.cluster) => self.found.push((source, found)),
-                Ok(_) => self.problems.push(format!("{source}: it serves a different chat")),
+                Ok(_) => self.problems.push(format!("{source}: it serves a different cluster")),
                 Err(problem) => self.problems.push(format!("{source}: {}", escape(&problem))),
             }
         }
@@ -106,7 +106,7 @@ impl Search {
         let needed = latest.file.committee.quorum().map_err(ClientError::from)?.weak();
         if responded < needed {
             return Err(self.error(&format!(
-                "only {responded} of this chat's replicas could be reached, and {needed} are needed"
+                "only {responded} of this cluster's replicas could be reached, and {needed} are needed"
             )));
         }
         for (id, key) in members.iter().enumerate() {
@@ -130,7 +130,7 @@ impl Search {
     /// Selects the real chain. The first `named` responses count as those of named servers.
     fn select(&self, anchor: Anchor, named: usize) -> Result<&Chain, Error> {
         if self.found.is_empty() {
-            return Err(self.error("no replica of this chat could be reached"));
+            return Err(self.error("no replica of this cluster could be reached"));
         }
         let candidates = self.directories().enumerate();
         let candidates: Vec<_> =
@@ -138,7 +138,7 @@ impl Search {
         select(anchor, &candidates).map_err(|error| {
             let unproven = self.found.iter().filter(|(_, one)| one.chain.anchors().all(|own| own != anchor));
             let unproven = unproven.map(|(source, _)| {
-                format!("{source}: it serves a different chat, or cannot prove that it continues this one")
+                format!("{source}: it serves a different cluster, or cannot prove that it continues this one")
             });
             let problems = self.problems.iter().cloned().chain(unproven).collect();
             Error::Discovery { summary: error.to_string(), problems }

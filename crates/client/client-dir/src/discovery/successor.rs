@@ -2,7 +2,7 @@
 //! the state can start one, so only the user can decide to follow it.
 
 use super::search::Search;
-use super::{Anchor, Discovered, is_client_only};
+use super::{Anchor, ClusterLocator, Discovered};
 use crate::connection::first_attempts;
 use crate::dir::ClientDir;
 use crate::error::Error;
@@ -25,12 +25,15 @@ pub struct Attendance {
     pub has_successor: bool,
 }
 
-/// Asks the members of the directory's cluster whether they are running.
-pub async fn attendance(dir: &ClientDir) -> Result<Attendance, Error> {
-    attendance_with(dir, &[]).await
+impl ClientDir {
+    /// Asks the members of the directory's cluster whether they are running. This takes several
+    /// seconds if one is unreachable.
+    pub async fn attendance(&self) -> Result<Attendance, Error> {
+        attendance_with(self, &[]).await
+    }
 }
 
-/// Like [`attendance`], but also asks at these addresses. Only proven members count.
+/// Like [`ClientDir::attendance`], but also asks at these addresses. Only proven members count.
 pub async fn attendance_with(dir: &ClientDir, also: &[String]) -> Result<Attendance, Error> {
     let known = following::stored(dir)?;
     let cluster = known.file.committee.cluster_id();
@@ -118,25 +121,21 @@ pub struct Successor {
 }
 
 impl Successor {
-    /// Fetches the committee of `cluster` as a new client would (H30). Returns `None` unless that
-    /// cluster claims to continue the one in `dir`, or one of its ancestors. Nothing is saved.
-    pub async fn find(
-        dir: &ClientDir,
-        cluster: Digest,
-        anchor: Option<Anchor>,
-        replicas: &[String],
-        web_app: Option<&str>,
-    ) -> Result<Option<Self>, Error> {
+    /// Fetches the committee of the locator's cluster as a new client would (H30). Returns `None`
+    /// unless it claims to continue the one in `dir`, or one of its ancestors. Nothing is saved.
+    pub async fn find(dir: &ClientDir, locator: &ClusterLocator) -> Result<Option<Self>, Error> {
         let own = dir.committee()?.committee.cluster_id();
-        let search = Search::run(dir.connector(), cluster, replicas, web_app).await;
-        let found = search.resolve(anchor.unwrap_or(Anchor::first(cluster)), None).await?;
+        let cluster = locator.cluster;
+        let search =
+            Search::run(dir.connector(), cluster, &locator.addresses(), locator.web_app.as_deref()).await;
+        let found = search.resolve(locator.anchor().unwrap_or(Anchor::first(cluster)), None).await?;
         let mut records = found.handovers.iter().map(|handover| &handover.record);
         let known = dir.cluster_ids()?;
         let Some(record) = records.find(|record| known.contains(&record.committee.cluster_id())) else {
             return Ok(None);
         };
         // After a signed snapshot, the operator moves the replica, and its users move with it.
-        if !is_client_only(dir) && !record.approvals.is_empty() {
+        if !dir.is_client_only() && !record.approvals.is_empty() {
             return Ok(None);
         }
         let signer = Signer::of(dir, &found)?;
@@ -150,7 +149,7 @@ impl Successor {
             last_block,
             time,
             seen_block,
-            old: attendance(dir).await?,
+            old: dir.attendance().await?,
             signer,
             is_second_attempt,
         }))

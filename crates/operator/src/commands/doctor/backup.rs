@@ -2,9 +2,9 @@
 
 use super::Finding;
 use crate::commands::backup::{daily_failure, describe};
-use crate::common::time_format::{DAY_US, now_us};
 use outvote::NodeDir;
 use outvote_node::backup::{Record, Summary, shares_disk};
+use outvote_util::clock::{DAY_US, now_us};
 
 const ADVICE: &str = "run `outvote backup DIR`, or set backup.dir for a daily backup";
 /// A daily backup that is older than this has been missed.

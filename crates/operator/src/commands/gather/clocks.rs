@@ -1,14 +1,15 @@
 //! Compares this machine's clock with the inviter's, before either relies on the other.
 
 use super::relays::inviter_address;
-use crate::common::clock::now_us;
 use crate::common::failure::Failure;
 use crate::common::output::note;
-use crate::common::time_format::{format_duration, minute};
+use crate::common::time_format::minute;
 use outvote_node::clocks::{ClockReading, prevents_voting};
 use outvote_node::joining::{JoinToken, TokenKind};
 use outvote_transport::{Connector, Limits};
 use outvote_types::{Blob, ToClient, ToReplica, decode, encode};
+use outvote_util::clock::now_us;
+use outvote_util::words::format_duration;
 use serde_json::{Value, json};
 use std::sync::Once;
 use std::time::{Duration, Instant};

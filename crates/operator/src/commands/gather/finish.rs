@@ -108,7 +108,8 @@ pub(super) async fn report_membership(
     install_latest_committee(&context.dir.home);
     let (event, text) = describe_membership(context, replica.handle.committee())?;
     let link = describe_owner_link(context, replica).await.map(|message| {
-        format!("\n{message}\n{}", super::phones::advice(&context.dir.home, replica.handle.committee()))
+        let advice = context.hooks.joining_advice(&context.dir.home, replica.handle.committee());
+        format!("\n{message}{}", advice.map(|advice| format!("\n{advice}")).unwrap_or_default())
     });
     let backup = "To keep the data safe, run `outvote backup DIR`, or set backup.dir for a daily backup.";
     context.terminal.event(event, &format!("{text}\n{backup}{}", link.unwrap_or_default()))

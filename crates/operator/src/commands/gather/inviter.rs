@@ -6,11 +6,10 @@ use super::terminal::Terminal;
 use super::{Context, POLL_INTERVAL};
 use crate::cluster_dir::random_bytes;
 use crate::commands::committee::refused;
-use crate::common::clock::now_us;
 use crate::common::discovery::Anchor;
 use crate::common::failure::Failure;
 use crate::common::output::note;
-use crate::common::time_format::{DAY_US, day};
+use crate::common::time_format::day;
 use crate::membership::short;
 use crate::overlay::{IS_AVAILABLE, key_in_address};
 use crate::rejoining::record_proposal;
@@ -21,6 +20,7 @@ use outvote_node::joining::{InviterConnection, JoinToken, OpenInvitation, TokenK
 use outvote_node::succession;
 use outvote_types::joining::{Applicant, JoinPlan, JoinRefusal, JoinRequest, JoinResponse};
 use outvote_types::{BoundedVec, Epoch, Mode, WallTime};
+use outvote_util::clock::{DAY_US, now_us};
 use serde_json::json;
 
 /// H26: how long a token works.

@@ -6,7 +6,6 @@ use super::replica_dir::{ReplicaDir, default_name};
 use super::roster::{BYZANTINE_MIN, Roster, display_name, show_waiting, usual_mode};
 use super::{Context, Gather, POLL_INTERVAL, clocks};
 use crate::commands::init::machine_name;
-use crate::common::clock::now_us;
 use crate::common::connection::runtime;
 use crate::common::discovery::fetch_committee_file;
 use crate::common::failure::Failure;
@@ -21,6 +20,7 @@ use outvote_node::joining::{
 use outvote_transport::Connector;
 use outvote_types::Mode;
 use outvote_types::joining::{JoinPlan, JoinRefusal, JoinRequest, JoinResponse, WaitingList};
+use outvote_util::clock::now_us;
 use serde_json::json;
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Extracts a public identity from text that has passed through a chat, a mail or an editor.
+//! Extracts a public identity from text that has passed through a messenger, a mail or an editor.
 
 use super::RULES_FIELD;
 use outvote_text::pasted;

@@ -4,7 +4,6 @@ use crate::commands::backup::age;
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::note;
-use crate::common::time_format::format_duration;
 use crate::hooks::Hooks;
 use outvote::NodeDir;
 use outvote::setup;
@@ -13,6 +12,7 @@ use outvote_client_dir::files::read_cache;
 use outvote_directory::ReplicaFile;
 use outvote_node::backup;
 use outvote_node::backup::copy_entry;
+use outvote_util::words::format_duration;
 use std::fs;
 use std::path::Path;
 

@@ -34,5 +34,5 @@ pub(super) fn run(dir: &Path, skips_damaged: bool, hooks: &dyn Hooks, output: Ou
     let shown = dir.display();
     let age = age(&summary);
     let verdict = format!("The backup in {shown} {result}, and is {age} old. Nothing was changed.");
-    print(dir, &summary, output, &verdict)
+    print(hooks, dir, &summary, output, &verdict)
 }

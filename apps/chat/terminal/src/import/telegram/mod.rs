@@ -13,7 +13,7 @@ use crate::output::counted;
 use crate::parsers::{messenger_messages, tag_namesakes};
 use entry::Entry;
 use outvote_chat::terminal::escape_name;
-use outvote_operator::common::output::note;
+use outvote_operator::unstable::console::note;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 

@@ -4,7 +4,7 @@ use super::super::bot_failures::Silent;
 use super::{ADA, BEN, CY, Group, PHONE, User, names};
 use outvote_chat::ReadMark;
 use outvote_chat_client::session::ChatSession;
-use outvote_operator::common::home_dir::HomeDir;
+use outvote_operator::unstable::commands::HomeDir;
 use outvote_testkit::{KillOnDrop, PATIENCE, Terminal, all_reach_each_other, signal, until, until_is};
 use std::fs::{self, File};
 use std::process::Stdio;

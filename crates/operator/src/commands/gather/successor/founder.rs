@@ -11,7 +11,6 @@ use super::meeting::{Arrival, Meeting};
 use super::{describe_history, finish_switch, second_attempt, seed_failure};
 use crate::cluster_dir::random_bytes;
 use crate::commands::restore::backup::advise_users;
-use crate::common::clock::now_us;
 use crate::common::connection::multi_thread_runtime;
 use crate::common::failure::Failure;
 use crate::common::output::{Output, note};
@@ -26,6 +25,7 @@ use outvote_node::joining::{JoinToken, OpenInvitation, TokenKind};
 use outvote_node::succession::{self, Offer};
 use outvote_types::joining::MAX_APPLICANTS;
 use outvote_types::{Digest, WallTime};
+use outvote_util::clock::now_us;
 use serde_json::json;
 
 /// The number of listed machines from which only old members and expected machines are added.

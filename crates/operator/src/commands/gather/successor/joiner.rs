@@ -268,7 +268,7 @@ fn has_had_key(lineage: &CommitteeChain, own: PublicKey) -> bool {
     lineage.committees().iter().any(|(_, committee)| committee.has_key(&own))
 }
 
-/// Blocks contain private rooms, so they go only to a machine that was entitled to them.
+/// Blocks contain private data, so they go only to a machine that was entitled to them.
 fn may_receive_blocks(history: &History, token: &JoinToken) -> bool {
     history.replica.committee().members.iter().any(|member| member.link_key == token.inviter)
 }

@@ -12,7 +12,7 @@ use crate::overlay::{self, Callers, Endpoint, key_address, key_in_address};
 use outvote::NodeDir;
 use outvote_client::request_directory;
 use outvote_client_dir::ClientDir;
-use outvote_client_dir::discovery::{Attendance, Discovered, attendance, attendance_with, find_current};
+use outvote_client_dir::discovery::{Attendance, Discovered, attendance_with, find_current};
 use outvote_directory::restore;
 use outvote_node::Settings;
 use outvote_transport::Connector;
@@ -53,7 +53,7 @@ impl RollCall {
         let has_relay = overlay::contact(home).is_ok_and(|contact| !contact.relays.is_empty());
         if !(overlay::IS_AVAILABLE && (has_key_addresses || has_relay)) {
             let dir = dir.through(overlay::connector_of(home.root().into()));
-            return Ok(call(runtime()?.block_on(attendance(&dir))?));
+            return Ok(call(runtime()?.block_on(dir.attendance())?));
         }
         let mut callers = Callers::new(home)?;
         let dir = dir.through(callers.connector());
@@ -62,7 +62,7 @@ impl RollCall {
             let mut endpoint = Endpoint::default();
             let is_relay = start_relay(home, https, &mut endpoint).await?;
             let deadline = Instant::now() + if is_relay { RECONNECT_TIMEOUT } else { REDIAL_TIMEOUT };
-            let (found, is_running) = tokio::join!(attendance(&dir), responds(dir.connector(), home));
+            let (found, is_running) = tokio::join!(dir.attendance(), responds(dir.connector(), home));
             let mut latest = call(found?);
             let is_listening = !latest.has_quorum() && !is_running && listen(home, &mut callers).await;
             let mut is_over = !is_relay && !is_listening;

@@ -1,8 +1,8 @@
 //! Tells a new member how phones reach the web app.
 
 use outvote::{CommitteeFile, NodeDir};
+use outvote_chat::terminal::escape_name;
 use outvote_node::{Settings, web_url};
-use outvote_text::escape_name;
 
 /// Returns one line that names an HTTPS address of the cluster, or says how to get one.
 pub(super) fn advice(home: &NodeDir, file: &CommitteeFile) -> String {

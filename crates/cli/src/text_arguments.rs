@@ -5,26 +5,19 @@
 //! remains to be the text.
 
 use clap::Command;
+use outvote_chat_terminal::TextArgument;
 use std::ffi::{OsStr, OsString};
 
-/// The commands that take a text, each with the number of arguments before the text and whether the
-/// text is optional.
-const WITH_TEXT: [([&str; 2], usize, bool); 6] = [
-    (["chat", "send"], 1, false),
-    (["chat", "reply"], 2, false),
-    (["chat", "edit"], 2, false),
-    (["chat", "direct"], 1, true),
-    (["chat", "report"], 2, true),
-    (["kv", "put"], 1, false),
-];
 /// The separator after which every word is a positional argument.
 const END_OF_OPTIONS: &str = "--";
 
-/// Returns how many arguments precede a chat command's text, or `None` if the command takes no
-/// text.
-pub fn arguments_before_text(command: &str) -> Option<usize> {
-    let found = WITH_TEXT.iter().find(|(names, ..)| *names == ["chat", command]);
-    found.map(|(_, before, _)| *before)
+/// Returns where a command takes its text, or `None` if it takes none.
+fn text_argument(names: [&str; 2]) -> Option<TextArgument> {
+    match names {
+        ["chat", command] => TextArgument::of(command),
+        ["kv", "put"] => Some(TextArgument { position: 1, is_optional: false }),
+        _ => None,
+    }
 }
 
 /// Reorders the command line so that it is unambiguous: options first, then `--`, then the
@@ -84,8 +77,8 @@ fn find(argv: &[OsString], program: &Command) -> Option<Grammar> {
     options.0.extend(Options::of(outer).0);
     let inner_at = options.skip_options(argv, outer_at + 1);
     let inner = outer.find_subcommand(argv.get(inner_at)?)?;
-    let names = [outer.get_name(), inner.get_name()];
-    let (_, before_text, is_optional) = *WITH_TEXT.iter().find(|(known, ..)| *known == names)?;
+    let TextArgument { position: before_text, is_optional } =
+        text_argument([outer.get_name(), inner.get_name()])?;
     options.0.extend(Options::of(inner).0);
     Some(Grammar { start: inner_at + 1, before_text, is_optional, options })
 }
