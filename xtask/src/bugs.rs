@@ -73,7 +73,9 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
         }
     }
     seeds.sort_unstable();
-    if let (Some(median), Some(max)) = (seeds.get(seeds.len() / 2), seeds.last()) {
+    if let Some(median) = seeds.get(seeds.len() / 2)
+        && let Some(max) = seeds.last()
+    {
         let count = seeds.len();
         writeln!(
             out,

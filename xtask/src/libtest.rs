@@ -27,7 +27,8 @@ pub fn counts(output: &str) -> Counts {
     for line in output.lines().filter_map(|line| line.strip_prefix("test result: ")) {
         for part in line.split(['.', ';']) {
             let mut words = part.split_whitespace();
-            let (Some(number), Some(what)) = (words.next(), words.next()) else { continue };
+            let Some(number) = words.next() else { continue };
+            let Some(what) = words.next() else { continue };
             let Ok(number) = number.parse::<u64>() else { continue };
             match what {
                 "passed" => sums.passed += number,

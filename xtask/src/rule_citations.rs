@@ -130,7 +130,9 @@ fn numbers_in(text: &str) -> Vec<(usize, &str)> {
     let mut at = 0;
     let end = bytes.len().saturating_sub(1);
     while at < end {
-        if let (b'A'..=b'Z', b'1'..=b'9') = (bytes[at], bytes[at + 1]) {
+        if let b'A'..=b'Z' = bytes[at]
+            && let b'1'..=b'9' = bytes[at + 1]
+        {
             let (before, rest) = text.split_at(at);
             let word = rest.split(|character| !is_word(character)).next().unwrap_or_default();
             if is_number(word) && !before.ends_with(is_word) && !before.ends_with(fault_catalogue::PREFIX) {

@@ -52,7 +52,10 @@ pub fn split(source: &str) -> Split {
             _ => None,
         };
         match token {
-            Some(length) => (start, at) = (at + length, at + length),
+            Some(length) => {
+                at += length;
+                start = at;
+            }
             None => at += 1,
         }
     }
@@ -91,8 +94,14 @@ fn comment(rest: &str) -> Option<(&str, usize)> {
     loop {
         match inner.as_bytes().get(at..at + 2)? {
             b"*/" if depth == 1 => return Some((&inner[..at], at + 4)),
-            b"*/" => (depth, at) = (depth - 1, at + 2),
-            b"/*" => (depth, at) = (depth + 1, at + 2),
+            b"*/" => {
+                depth -= 1;
+                at += 2;
+            }
+            b"/*" => {
+                depth += 1;
+                at += 2;
+            }
             _ => at += 1,
         }
     }

@@ -80,7 +80,8 @@ impl<C, O> BlockEvents<C, O> {
         operation: &StreamedOperation,
     ) -> Result<Option<Event<C, O>>, SubscriptionError> {
         let StreamedOperation { position, leaf, author, payload, answer } = operation;
-        let (ResultKind::Applied, Answer::Done(result)) = (leaf.kind, answer) else { return Ok(None) };
+        let ResultKind::Applied = leaf.kind else { return Ok(None) };
+        let Answer::Done(result) = answer else { return Ok(None) };
         if result[..] == *crate::rules::SWITCHED {
             return Ok(None);
         }

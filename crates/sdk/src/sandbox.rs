@@ -34,7 +34,8 @@ const REPEATED_COMMANDS: usize = 64;
 /// #     fn logic(&self) -> Logic { outvote_sdk::logic!() }
 /// #     fn tables(&self, tables: &mut TableList) { tables.add(COUNT); }
 /// # }
-/// let (mut counter, ada) = (TypedSandbox::new(Counter), PublicKey([1; 32]));
+/// let mut counter = TypedSandbox::new(Counter);
+/// let ada = PublicKey([1; 32]);
 /// assert_eq!(counter.execute(ada, 5), Ok(5));
 /// assert_eq!(counter.execute(ada, u64::MAX), Err("overflow".into()));
 /// assert_eq!(counter.query(()), Ok(5));

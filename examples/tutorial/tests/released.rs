@@ -166,7 +166,9 @@ impl StateMachine for KeptName {
         state: &mut StateWriter<'_>,
     ) -> Result<(), Error> {
         let mut command = command;
-        if let (true, Command::Send { text, .. }) = (self.shouts, &mut command) {
+        if self.shouts
+            && let Command::Send { text, .. } = &mut command
+        {
             *text = text.to_uppercase();
         }
         Chat.apply(at, command, state)

@@ -58,7 +58,10 @@ impl World {
         // absence went unnoticed.
         self.sessions[client].on_link(peer, false);
         self.sessions[client].on_link(peer, up);
-        if let (true, Some(replica), Some(hint)) = (up, &machine.replica, machine.hint()) {
+        if up
+            && let Some(replica) = &machine.replica
+            && let Some(hint) = machine.hint()
+        {
             let cluster = self.committee.cluster_id();
             let welcome = ToClient::Welcome { cluster, hint, executed: replica.status().executed };
             self.send_to_session(client, peer, welcome);

@@ -319,7 +319,9 @@ impl Links {
 
     fn arrival(&mut self, random: &mut Random, now_us: u64, from: ReplicaId, to: ReplicaId) -> u64 {
         let mut delay = random.between(self.conditions.delay_min_us, self.conditions.delay_max_us);
-        if let (Some(a), Some(b)) = (self.zones.get(from.index()), self.zones.get(to.index())) {
+        if let Some(a) = self.zones.get(from.index())
+            && let Some(b) = self.zones.get(to.index())
+        {
             delay += ZONES_US[*a][*b];
         }
         if random.chance(self.conditions.straggling) {

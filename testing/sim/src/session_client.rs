@@ -265,7 +265,8 @@ impl SessionClient {
             .map(|reply| (reply.body.sequence, reply.body.id, reply.body.result_root))
             .collect();
         let signers: BTreeSet<_> = committed.proof.iter().map(|reply| reply.body.replica).collect();
-        let (Some(word), true) = (words.first(), words.len() == 1 && signers.len() >= self.weak) else {
+        let is_agreed = words.len() == 1 && signers.len() >= self.weak;
+        let Some(word) = words.first().filter(|_| is_agreed) else {
             let what = format!("nonce {} rests on {:?}", ticket.nonce, committed.proof);
             return actions.push(SessionAction::Fault("session", what));
         };

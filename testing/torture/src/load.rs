@@ -181,7 +181,10 @@ impl Worker {
                 flight.get(key).await;
                 return Ok(());
             };
-            if let (true, true, Call::Put(count)) = (flight.await_outcome(submission).await, is_count, call) {
+            if flight.await_outcome(submission).await
+                && is_count
+                && let Call::Put(count) = call
+            {
                 counts.stored.fetch_max(count, Ordering::SeqCst);
                 flight.read_count(&counts).await;
             }

@@ -77,7 +77,9 @@ fn standalone(mut manifest: Table, root: &Table, git: Option<&str>) -> Table {
     let inherited = |section: &str, key: &str| root.get("workspace")?.get(section)?.get(key).cloned();
     manifest.remove("lints");
     for (key, value) in manifest.get_mut("package").and_then(Value::as_table_mut).into_iter().flatten() {
-        if let (Some(_), Some(shared)) = (value.get("workspace"), inherited("package", key)) {
+        if value.get("workspace").is_some()
+            && let Some(shared) = inherited("package", key)
+        {
             *value = shared;
         }
     }

@@ -62,7 +62,10 @@ impl Options {
                 "--config" => options.config.push(value()?.into()),
                 "--rust-src" => options.rust_src = Some(value()?.into()),
                 "--check" => options.checks = true,
-                "--check-only" => (options.builds, options.checks) = (false, true),
+                "--check-only" => {
+                    options.builds = false;
+                    options.checks = true;
+                }
                 "--help" | "-h" => return Err(format!("builds the files of a release\n{USAGE}")),
                 _ => return Err(format!("unknown option {option}\n{USAGE}")),
             }

@@ -1,5 +1,6 @@
 //! Checks the repository's tidiness: links, machine paths, file lengths, leftovers and dates.
 
+pub mod bindings;
 pub mod documents;
 pub mod replica_paths;
 pub mod sources;

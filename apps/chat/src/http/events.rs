@@ -125,10 +125,13 @@ impl StreamState {
                 Ok(notification) => notification?,
                 Err(_) => return Some((Ok(event("alive", "1").into()), self)),
             };
-            if let (Notification::Reauthenticate, Some(reader)) = (&notification, &self.reader) {
+            if let Notification::Reauthenticate = &notification
+                && let Some(reader) = &self.reader
+            {
                 self.reader = Some(Reader::of(&self.handle, reader.query.clone()).await.ok()?);
             }
-            if let (Notification::Profile(person), Some(reader)) = (&notification, &mut self.reader)
+            if let Notification::Profile(person) = &notification
+                && let Some(reader) = &mut self.reader
                 && reader.person == *person
             {
                 reader.sees_marks = sees_marks(&self.handle, *person).await;
@@ -143,7 +146,8 @@ impl StreamState {
             let is_activity = !matches!(notification, Notification::Mark(_));
             let room = notification.room();
             let Some(events) = self.events_of(notification) else { continue };
-            if let (Some(room), Some(reader)) = (room, &mut self.reader)
+            if let Some(room) = room
+                && let Some(reader) = &mut self.reader
                 && !reader.may_read(&self.handle, room).await
             {
                 continue;

@@ -185,7 +185,8 @@ impl CommandContext {
         let moved = async {
             loop {
                 tokio::time::sleep(MOVE_POLL_INTERVAL).await;
-                if let (Ok(client), Ok(file)) = (self.client().await, self.folder.committee())
+                if let Ok(client) = self.client().await
+                    && let Ok(file) = self.folder.committee()
                     && client.committee().committee.cluster_id() != file.committee.cluster_id()
                 {
                     break;

@@ -51,7 +51,8 @@ fn with_notice(mut votes: Vec<EntryView>, change: Change, until: u64) -> Vec<Ent
 #[test]
 fn counting_matches_the_test_vectors() {
     let poll = lift(DEADLINE_US);
-    let [car, train] = [Some(0), Some(1)];
+    let car = Some(0);
+    let train = Some(1);
     let changed = || votes(&[(1, car), (1, train)]);
     let full = || votes(&[(1, car), (2, car)]);
     let cases = [

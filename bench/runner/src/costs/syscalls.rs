@@ -41,7 +41,8 @@ pub fn parse_syscalls(trace: &str) -> Vec<Syscall> {
     for line in trace.lines() {
         let Some((thread, rest)) = line.trim_start().split_once(' ') else { continue };
         let Some((time, output)) = rest.trim_start().split_once(' ') else { continue };
-        let (Ok(thread), Ok(time)) = (thread.parse::<u32>(), time.parse::<f64>()) else { continue };
+        let Ok(thread) = thread.parse::<u32>() else { continue };
+        let Ok(time) = time.parse::<f64>() else { continue };
         if output.ends_with("<unfinished ...>") {
             unfinished.insert(thread, (time, output));
             continue;

@@ -75,7 +75,9 @@ impl LatencyReport {
             }
             let idle = idle.latency_ms;
             let busy = busy.latency_ms;
-            let [p50, p90, p99] = [busy.p50 - idle.p50, busy.p90 - idle.p90, busy.p99 - idle.p99];
+            let p50 = busy.p50 - idle.p50;
+            let p90 = busy.p90 - idle.p90;
+            let p99 = busy.p99 - idle.p99;
             let _ = write!(text, "\n  added   p50 {p50:.0} ms, p90 {p90:.0} ms, p99 {p99:.0} ms");
         }
         text

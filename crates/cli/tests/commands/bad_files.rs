@@ -192,8 +192,9 @@ fn a_non_text_configuration_or_committee_file_is_reported_with_its_line_and_kept
     let stage = Stage::with_testnet(PROGRAM, "net");
     let long = "#".repeat((1 << 20) + 1);
     let check = ["config", "check", "--home", "net/replica-0"];
-    let [config, own, all] =
-        ["net/replica-0/config/config.toml", "net/replica-0/config/committee.toml", "net/committee.toml"];
+    let config = "net/replica-0/config/config.toml";
+    let own = "net/replica-0/config/committee.toml";
+    let all = "net/committee.toml";
     for (bad, words) in [
         (NO_TEXT, [", line 3: ", "UTF-8"]),
         (long.as_bytes(), ["longer than the limit of 1048576 bytes", "right file"]),

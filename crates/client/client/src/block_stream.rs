@@ -29,7 +29,9 @@ impl BlockStream {
     /// next block.
     pub async fn next(&mut self) -> Option<Result<CommittedBlock, ClientError>> {
         let item = self.blocks.recv().await?;
-        if let (Ok(block), Some(commands)) = (&item, self.commands.upgrade()) {
+        if let Ok(block) = &item
+            && let Some(commands) = self.commands.upgrade()
+        {
             // Sending fails only if the client has shut down, which the next call reports.
             let _ = commands.send(Command::Consumed { follow: self.id, upto: block.header.sequence });
         }

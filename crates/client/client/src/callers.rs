@@ -98,9 +98,8 @@ impl Client {
     /// Returns the credential with which this handle asks the replica `link_key` for a blob, or
     /// `None` if it is too long. It needs no expiry, because only that replica ever sees it.
     pub(crate) fn blob_query(&self, id: BlobId, link_key: PublicKey, query: Vec<u8>) -> Option<Vec<u8>> {
-        let (QueryIdentity::Session, Some(signer)) = (self.query_identity, &self.signer) else {
-            return Some(query);
-        };
+        let QueryIdentity::Session = self.query_identity else { return Some(query) };
+        let Some(signer) = &self.signer else { return Some(query) };
         let clients = Domain::clients(&self.committee().committee.cluster_id());
         let query = [&id.to_bytes()[..], &query].concat();
         let expires = WallTime(u64::MAX);
@@ -190,7 +189,8 @@ impl Driver {
             _ => return true,
         };
         let keyring = self.pool.keyring();
-        let (Some(queue), Some(member)) = (&slot.queue, keyring.committee().member(to)) else { return false };
+        let Some(queue) = &slot.queue else { return false };
+        let Some(member) = keyring.committee().member(to) else { return false };
         for key in keys {
             let Some(signer) = self.signers.get(&key).filter(|_| !slot.proven.contains(&key)) else {
                 continue;

@@ -56,9 +56,8 @@ impl Pool {
     pub fn is_outcome_gone(&self, now: Instant, request_id: &RequestId) -> bool {
         let pending =
             self.sessions.get(&request_id.session).and_then(|state| state.pending.get(&request_id.nonce));
-        let (Some(pending), Some(lookup)) = (pending, self.outcome_lookups.get(request_id)) else {
-            return false;
-        };
+        let Some(pending) = pending else { return false };
+        let Some(lookup) = self.outcome_lookups.get(request_id) else { return false };
         let is_over = after_ms(pending.nonce_used_at, self.deadline_ms() / 2) <= now;
         is_over && lookup.without_result.count() >= self.keyring().quorum().quorum()
     }

@@ -77,7 +77,8 @@ impl MembershipState {
     /// H33: proposes that this new machine replaces the member with the key `previous`, unless that
     /// proposal is open. Call this repeatedly, because a proposal can expire or be cancelled.
     pub fn request_rejoining(&mut self, node: &LocalNode, previous: &dyn Scheme) {
-        let (Ok(old), Some(saved)) = (self.place_of(previous), &node.address) else { return };
+        let Ok(old) = self.place_of(previous) else { return };
+        let Some(saved) = &node.address else { return };
         let is_own = |entry: &Entry| entry.change.come[..] == [node.member] && entry.is_approved_by(old);
         if self.open.wanted().any(is_own) {
             return;
@@ -216,7 +217,8 @@ impl MembershipState {
     fn request_in(&self, entry: &Entry) -> Option<Request> {
         let change = &entry.change;
         let present = self.lineage.present();
-        let (&[old], [new]) = (&change.leave[..], &change.come[..]) else { return None };
+        let &[old] = &change.leave[..] else { return None };
+        let [new] = &change.come[..] else { return None };
         // An automatic approval is still watched after the member has withdrawn its request.
         let has_asked = entry.is_approved_by(old)
             || present.member(old).is_some_and(|member| self.is_approved_automatically(&change.id(), member))

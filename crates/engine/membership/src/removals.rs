@@ -51,7 +51,8 @@ impl MembershipState {
     /// Returns the leaving member, if the change only gives its number to a new machine. Its
     /// request is not required, because a liar could leave its own approval out of the block.
     fn replaced_seat(&self, change: &Change) -> Option<ReplicaId> {
-        let (&[seat], [_]) = (&change.leave[..], &change.come[..]) else { return None };
+        let &[seat] = &change.leave[..] else { return None };
+        let [_] = &change.come[..] else { return None };
         (change.mode == self.lineage.present().mode && !injected_bugs::is_on(Bug::RemovalEscaped))
             .then_some(seat)
     }

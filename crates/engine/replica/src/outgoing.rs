@@ -110,7 +110,8 @@ impl Replica {
         // N16: a replica counts its own message once it is signed. Complete messages are already
         // known to it, and looping back a fetch would make it ask itself.
         let is_counted = !matches!(draft, Draft::Ready(_) | Draft::Fetch(_));
-        if let (Recipients::One(peer), Draft::Fetch(Fetch::Range { .. } | Fetch::Block { .. })) = (to, &draft)
+        if let Recipients::One(peer) = to
+            && let Draft::Fetch(Fetch::Range { .. } | Fetch::Block { .. }) = &draft
         {
             self.fetches.ask_for_blocks(peer);
         }

@@ -286,7 +286,7 @@ impl Committee {
         let mut doubles = Vec::new();
         for (index, member) in self.members.iter().enumerate() {
             let fresh = seen.insert(member.consensus_key) & seen.insert(member.link_key);
-            if let (false, Ok(index)) = (fresh, u16::try_from(index)) {
+            if !fresh && let Ok(index) = u16::try_from(index) {
                 doubles.push(ReplicaId(index));
             }
         }

@@ -56,7 +56,9 @@ impl Digest {
     #[inline]
     #[must_use]
     pub fn of_parts_with(replacement: Option<Sha256Function>, parts: &[&[u8]]) -> Self {
-        if let (Some(function), [whole]) = (replacement, parts) {
+        if let Some(function) = replacement
+            && let [whole] = parts
+        {
             hash_whole(function, whole)
         } else if parts.iter().map(|part| part.len()).sum::<usize>() <= BufferedHasher::<SMALL>::GATHERED {
             BufferedHasher::<SMALL>::of_parts(replacement, parts)

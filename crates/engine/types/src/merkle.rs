@@ -171,7 +171,8 @@ impl Tree {
             // removes all duplicates.
             touched.dedup();
             let (below, above) = self.levels.split_at_mut(height);
-            let (Some(below), Some(above)) = (below.last(), above.first_mut()) else { return };
+            let Some(below) = below.last() else { return };
+            let Some(above) = above.first_mut() else { return };
             for at in &mut touched {
                 let pair = &below[*at * 2..below.len().min(*at * 2 + 2)];
                 above[*at] = parent(pair);

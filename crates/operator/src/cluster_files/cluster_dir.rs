@@ -342,7 +342,9 @@ impl ClusterDir {
                 set_listen_addresses(&NodeDir::new(&home), listen_addr.peer, listen_addr.http)?;
             }
             let Some(&(id, _)) = members.iter().find(|(_, member)| *member == home) else { continue };
-            if let (Some(address), Some(http_address)) = (file.addresses.get_mut(id), file.http.get_mut(id)) {
+            if let Some(address) = file.addresses.get_mut(id)
+                && let Some(http_address) = file.http.get_mut(id)
+            {
                 *address = connect_address(listen_addr.peer);
                 *http_address = connect_address(listen_addr.http);
             }

@@ -95,8 +95,10 @@ impl HttpsOptions {
         let mut config = HttpsConfig::new(host.clone());
         config.listen = self.https_listen;
         config.behind_proxy = self.behind_proxy;
-        (config.cert, config.key) = (absolute(&self.cert)?, absolute(&self.key)?);
-        (config.acme_directory, config.acme_root) = (self.acme_directory.clone(), absolute(&self.acme_root)?);
+        config.cert = absolute(&self.cert)?;
+        config.key = absolute(&self.key)?;
+        config.acme_directory.clone_from(&self.acme_directory);
+        config.acme_root = absolute(&self.acme_root)?;
         config.accept_acme_terms = self.accept_acme_terms;
         Ok(Some(config))
     }

@@ -159,9 +159,8 @@ impl Endpoint {
     pub async fn start(home: &NodeDir, node: &NodeSettings) -> Result<Self, Failure> {
         check_section(node, &home.config())?;
         // The replica itself explains missing keys and an unusable committee file.
-        let (Ok(keys), Ok(file)) = (home.keys(), ClientDir::of_replica(home.root()).committee()) else {
-            return Ok(Self::default());
-        };
+        let Ok(keys) = home.keys() else { return Ok(Self::default()) };
+        let Ok(file) = ClientDir::of_replica(home.root()).committee() else { return Ok(Self::default()) };
         let is_required = node.overlay.as_ref().is_some_and(|config| !only_refuses_relays(config))
             || home.has_key_address();
         let is_bound = is_required || has_key_addresses(&file);

@@ -76,7 +76,8 @@ async fn a_request_that_panics_the_application_is_rejected_and_others_continue()
     for id in (1..4).map(ReplicaId) {
         until_caught_up(&cluster, id, ReplicaId(0)).await;
         until("its state is that of the others", || {
-            let (own, first) = (own(&cluster, id), own(&cluster, ReplicaId(0)));
+            let first = own(&cluster, ReplicaId(0));
+            let own = own(&cluster, id);
             own.executed == first.executed && !own.repairing
         })
         .await;

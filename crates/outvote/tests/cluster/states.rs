@@ -43,7 +43,8 @@ async fn a_replica_that_miscounted_is_outvoted_and_repairs_itself() {
     assert_counts(&client, 5..=30).await;
     until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     until("its state is that of the others", || {
-        let (own, others) = (own(&cluster, LAST), own(&cluster, ReplicaId(0)));
+        let others = own(&cluster, ReplicaId(0));
+        let own = own(&cluster, LAST);
         !own.repairing
             && own.state_digest_at == others.state_digest_at
             && own.state_digest == others.state_digest
@@ -161,7 +162,8 @@ async fn blocks_that_are_archived_ahead_of_the_state_are_executed_again() {
     assert_eq!(count_up(&client).await, 81);
     until_caught_up(&cluster, id, ReplicaId(0)).await;
     until("its state is that of the others", || {
-        let (own, others) = (own(&cluster, id), own(&cluster, ReplicaId(0)));
+        let others = own(&cluster, ReplicaId(0));
+        let own = own(&cluster, id);
         own.state_digest_at == others.state_digest_at && own.state_digest == others.state_digest
     })
     .await;

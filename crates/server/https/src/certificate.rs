@@ -40,9 +40,8 @@ impl Certificate {
     ) -> Result<Self, Error> {
         let key = pair(path, parse_chain(path, chain)?, key_path, key)?;
         let leaf = key.cert.first().cloned().unwrap_or_else(|| Vec::new().into());
-        let (Some(fields), Ok(parsed)) = (Fields::parse(&leaf), ParsedCertificate::try_from(&leaf)) else {
-            return Err(Error::file(path, DAMAGED));
-        };
+        let Some(fields) = Fields::parse(&leaf) else { return Err(Error::file(path, DAMAGED)) };
+        let Ok(parsed) = ParsedCertificate::try_from(&leaf) else { return Err(Error::file(path, DAMAGED)) };
         if !ServerName::try_from(host.name()).is_ok_and(|name| verify_server_name(&parsed, &name).is_ok()) {
             return Err(Error::WrongHost {
                 path: path.into(),

@@ -215,7 +215,10 @@ impl RelayList {
 
     /// Returns the relays for a new endpoint of iroh.
     pub(crate) fn give_to_new_endpoint(&mut self) -> Vec<Arc<RelayConfig>> {
-        self.entries.values_mut().for_each(|entry| (entry.is_given, entry.last_keep_alive) = (false, None));
+        for entry in self.entries.values_mut() {
+            entry.is_given = false;
+            entry.last_keep_alive = None;
+        }
         self.calm_since = None;
         self.is_resting = false;
         self.is_asking = true;

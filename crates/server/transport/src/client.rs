@@ -249,8 +249,8 @@ impl Connector {
             secure(carrier, current, side, None, limits).await
         };
         let dialled = in_time(current, limits, dialling).await;
-        if let (Ok(_) | Err(TransportError::OtherVersion { .. }), Some(key)) =
-            (&dialled, link_key.or_else(|| key_in_address(listed)))
+        if let Ok(_) | Err(TransportError::OtherVersion { .. }) = &dialled
+            && let Some(key) = link_key.or_else(|| key_in_address(listed))
         {
             self.on_present(&key);
         }

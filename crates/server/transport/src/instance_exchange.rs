@@ -70,7 +70,9 @@ impl InstanceExchange<'_> {
         if let Some(older) = self.older(&received) {
             return Ok(ExchangeOutcome::WeAreYounger { older });
         }
-        if let (Some(older), Some(_)) = (notice.other, notice.signature) {
+        if let Some(older) = notice.other
+            && notice.signature.is_some()
+        {
             return Ok(ExchangeOutcome::PeerIsYounger { older });
         }
         let newer_seen = received.other.filter(|other| self.own < *other);

@@ -20,7 +20,8 @@ pub(crate) fn leading_emoji(text: &str) -> &str {
 pub(crate) fn is_joiner_needed(before: &str, joiner: char, after: &str) -> bool {
     let previous = before.chars().next_back();
     let next = after.chars().next();
-    let (Some(previous), next) = (previous, next.unwrap_or(' ')) else { return false };
+    let Some(previous) = previous else { return false };
+    let next = next.unwrap_or(' ');
     match joiner {
         NON_JOINER => {
             separates_letters(before, after) || (forms_conjuncts(previous) && is_same_script(previous, next))

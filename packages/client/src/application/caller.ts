@@ -73,7 +73,10 @@ export class Caller {
   readonly #gateways = new Map<string, Gateway>();
 
   constructor(core: CoreClient, status: StatusTracker) {
-    [this.#core, this.#replicas, this.#status, this.#queries] = [core, core.replicas, status, core.openQueries(this)];
+    this.#core = core;
+    this.#replicas = core.replicas;
+    this.#status = status;
+    this.#queries = core.openQueries(this);
   }
 
   /** Each query contains random bytes, so its response is recent without any status statements. */

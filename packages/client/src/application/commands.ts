@@ -72,7 +72,8 @@ export class Commands {
     this.#key = key;
     this.#isNonceChecked = key.isNew;
     const { cluster } = services.membership;
-    [this.#outbox, this.#results] = [new Outbox(this.#sessionIn(cluster)), new Results(this.#sessionIn(cluster))];
+    this.#outbox = new Outbox(this.#sessionIn(cluster));
+    this.#results = new Results(this.#sessionIn(cluster));
     const missed = new WeakMap<SignedRequest, number>();
     const batches = new Batches(services.replicas);
     const nextNonce = () => services.caller.nextNonce(key);

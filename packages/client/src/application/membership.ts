@@ -67,7 +67,9 @@ export class Membership {
 
   private constructor(replicas: Replicas, anchor: string, findsGateways: boolean, committee: Committee) {
     this.trust = new Trust(replicas, committee);
-    [this.#anchor, this.#findsGateways, this.committee] = [anchor, findsGateways, this.trust.committee];
+    this.#anchor = anchor;
+    this.#findsGateways = findsGateways;
+    this.committee = this.trust.committee;
   }
 
   /** The cluster ID in hexadecimal. */

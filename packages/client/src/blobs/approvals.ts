@@ -53,7 +53,10 @@ export class Approvals {
     }
     for (const bytes of encoded.slice(0, n).filter(({ length }) => length === APPROVAL_BYTES)) {
       const reader = new Reader(bytes);
-      const [replica, timeUs, , signature] = [reader.u16(), reader.u64(), reader.fixed(32), reader.fixed(64)];
+      const replica = reader.u16();
+      const timeUs = reader.u64();
+      reader.fixed(32); // Skip the statement that the approval names.
+      const signature = reader.fixed(64);
       const key = members[replica]?.consensusKey;
       // The signature is checked against this blob's statement, whichever one the approval names.
       const body = concat(new Writer().u16(replica).u64(timeUs).bytes(), this.#statement);

@@ -87,7 +87,9 @@ fn lie(honest: &Data, how: &mut impl Iterator<Item = u8>, random: &mut Random) -
             let bytes = encode(honest);
             let mut data =
                 decode(&mutated(random, &bytes, &bytes, bytes.len() + 64)).unwrap_or_else(|_| honest.clone());
-            if let (Data::Manifest(data), Data::Manifest(honest)) = (&mut data, honest) {
+            if let Data::Manifest(data) = &mut data
+                && let Data::Manifest(honest) = honest
+            {
                 data.certificate = honest.certificate.clone();
                 data.header = honest.header.clone();
             }
@@ -102,9 +104,8 @@ pub(crate) fn run(input: &[u8]) {
         let Some(source) = source else { return };
         let mut how = script.iter().copied();
         let mut random = Random::new(u64::from_le_bytes(*seed));
-        let (Some(mut executor), Ok(quorum)) = (open(&MemoryBackend::new()), committee().quorum()) else {
-            return;
-        };
+        let Some(mut executor) = open(&MemoryBackend::new()) else { return };
+        let Ok(quorum) = committee().quorum() else { return };
         let mut transfer = Transfer::new(&executor, source.certificate.clone(), false, quorum, ME);
         let mut now = Instant(1);
         let mut queue = std::collections::VecDeque::from(transfer.on_tick(now));

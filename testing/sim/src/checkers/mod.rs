@@ -180,7 +180,9 @@ impl Checkers {
         self.take(verdict);
         let verdict = self.epoch_change.on_message(from, message);
         self.take(verdict);
-        if let (Some(terms), Message::Propose(propose)) = (&mut self.terms, message) {
+        if let Some(terms) = &mut self.terms
+            && let Message::Propose(propose) = message
+        {
             let verdict = terms.on_propose(&propose.header.body);
             self.take(verdict);
         }

@@ -106,7 +106,9 @@ impl RollbackChecker {
 
     /// Records a restart. The disk now also holds the voting state written since the restore.
     pub(super) fn on_start(&mut self, replica: ReplicaId, disk: &Disk, now_us: u64) {
-        if let (Some(old), Some(promise)) = (self.old.get_mut(&replica), disk.promise()) {
+        if let Some(old) = self.old.get_mut(&replica)
+            && let Some(promise) = disk.promise()
+        {
             old.view = promise.view;
             old.lease = promise.lease;
             old.lock = fields(promise.high_rank);

@@ -216,7 +216,8 @@ impl Epochs {
         process: &mut Process,
         work: impl FnOnce(&mut Ledger<QuerySender>) -> LedgerOutputs,
     ) {
-        let (Some(ledger), now) = (&mut process.ledger, Instant(self.now_us())) else { return };
+        let Some(ledger) = &mut process.ledger else { return };
+        let now = Instant(self.now_us());
         let outputs =
             work(ledger).and_then(|first| Ok([first, ledger.step(now, outvote_ledger::Input::Tick)?]));
         let outputs = match outputs {

@@ -158,8 +158,8 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
     let started = Instant::now();
     let mut report = Report { from: options.from, ..Report::default() };
     let mut source = Source::new(options.what)?;
-    if let (ScenarioSelection::Complete { rounds, alphabet }, Some(orbits)) =
-        (options.what, &mut source.orbits)
+    if let ScenarioSelection::Complete { rounds, alphabet } = options.what
+        && let Some(orbits) = &mut source.orbits
     {
         if rounds as usize > ROUNDS_MAX || alphabet.twins == 0 || alphabet.twins > (alphabet.replicas - 1) / 3
         {

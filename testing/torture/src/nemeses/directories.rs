@@ -100,10 +100,8 @@ fn swapped(round: &mut Round) -> NemesisResult<'_> {
 fn rolled_back(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
-        let (data, old) = (
-            round.cluster.files.home(victim).join("data"),
-            round.cluster.files.home(victim).join("data.old"),
-        );
+        let data = round.cluster.files.home(victim).join("data");
+        let old = data.with_extension("old");
         round.cluster.stop_one(victim, TIMEOUT).await?;
         run("cp", &["-a", &text(&data), &text(&old)])?;
         round.cluster.start_one(victim)?;

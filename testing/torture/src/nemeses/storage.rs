@@ -115,8 +115,8 @@ fn failing_flush(round: &mut Round) -> NemesisResult<'_> {
 /// Moves a replica's data to a small file system of its own.
 async fn to_small_disk(round: &mut Round, id: usize) -> Result<(), RoundError> {
     round.cluster.stop_one(id, TIMEOUT).await?;
-    let (data, kept) =
-        (round.cluster.files.home(id).join("data"), round.cluster.files.home(id).join("data.kept"));
+    let data = round.cluster.files.home(id).join("data");
+    let kept = data.with_extension("kept");
     // These scenarios test failing writes (D20), which the space alarm would mostly prevent.
     let config = round.cluster.files.home(id).join("config/config.toml");
     fs::write(&config, fs::read_to_string(&config)? + "\n[disk]\nmin_free = 0\n")?;

@@ -1,6 +1,7 @@
 //! Checks the properties of source files for which clippy has no lint. Each problem is reported as
 //! `LINE: description`.
 
+use super::bindings;
 use crate::rust_source::{line_at, located, offsets, split, without_tests, word_offsets};
 use crate::tiers;
 
@@ -28,6 +29,7 @@ pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     found.extend(wide_comments(text));
     found.extend(ignored_tests(text));
     found.extend(test_names(&parts.code));
+    found.extend(bindings::packed(&parts.code));
     let is_outside_tests =
         |at: &usize| line_at(&parts.code, *at) <= without_tests(path, text).lines().count();
     let file = path.rsplit('/').next().unwrap_or(path);
@@ -50,7 +52,7 @@ pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
 #[must_use]
 pub fn page(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     warnings.extend(length(path, text));
-    leftovers(text)
+    [leftovers(text), bindings::packed(text)].concat()
 }
 
 /// Checks that a crate inherits the workspace's lints, which forbid unsafe code among other things,

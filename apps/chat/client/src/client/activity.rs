@@ -42,7 +42,8 @@ impl Activity {
         match timeout(limit, watch.next()).await {
             Err(_) => {}
             Ok(Some(Ok(response))) if ChatAnswer::parse(&response.answer).is_ok() => {
-                (self.is_working, self.has_just_changed) = (true, true)
+                self.is_working = true;
+                self.has_just_changed = true;
             }
             Ok(Some(Err(_))) => self.is_working = false,
             // The query's signature expires after ten minutes, so the next call signs a new one.

@@ -54,7 +54,9 @@ impl NewDevice {
     /// Deletes the new key and restores the earlier one if the request was rejected. After any
     /// other failure the key is kept, because it may still be added to the device list.
     pub(crate) fn roll_back(&self, error: Error) -> Error {
-        if let (true, Ok(sender)) = (error.is_rejection(), self.session.sender()) {
+        if error.is_rejection()
+            && let Ok(sender) = self.session.sender()
+        {
             let path = self.session.dir.identities().path(sender.name());
             sender.forget_identity();
             // If the rename fails, the earlier key still exists under its backup name.

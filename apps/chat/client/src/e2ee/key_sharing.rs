@@ -67,7 +67,8 @@ impl Device {
         let room = &*status.room;
         let now = now_us();
         let missing = self.missing(status, &self.checked(room));
-        let (Some(&first), Some(&last)) = (missing.first(), missing.last()) else { return Ok(()) };
+        let Some(&first) = missing.first() else { return Ok(()) };
+        let Some(&last) = missing.last() else { return Ok(()) };
         let last_request = self.keyring.room(room, |data| data.progress.last_key_request);
         if last_request.is_some_and(|(at, from, to)| now.abs_diff(at) < DAY_US && from <= first && last <= to)
         {

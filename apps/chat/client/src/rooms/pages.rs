@@ -171,7 +171,8 @@ impl<'r> Pages<'r> {
             self.fetch_through(self.next).await?;
         }
         let Some((_, entries)) = self.ahead.front() else { return Ok(None) };
-        let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(None) };
+        let Some(first) = entries.first() else { return Ok(None) };
+        let Some(last) = entries.last() else { return Ok(None) };
         let own = first.index..last.index + 1;
         let has_names = !self.held.is_empty() || entries.iter().any(names_another);
         if has_names {

@@ -124,7 +124,8 @@ impl ChatSession {
     /// pinned, so that the next roster must agree with it.
     pub async fn resolve_recipient(&self, text: &str) -> Result<PublicKey, Error> {
         let PersonLookup { key, first_contact, has_tag } = self.look_up(text).await?;
-        let (Some(name), Some(keyring)) = (first_contact, self.keyring()?) else { return Ok(key) };
+        let Some(keyring) = self.keyring()? else { return Ok(key) };
+        let Some(name) = first_contact else { return Ok(key) };
         if let Some(known) = keyring.verified_names().lookalike(&name).filter(|_| !has_tag) {
             let mut people = self.reader().await?.known_people();
             people.note(key, &name);

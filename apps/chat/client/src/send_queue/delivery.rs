@@ -94,8 +94,8 @@ impl ChatSession {
             && !self.must_wait(operation).await
         {
             let sent = self.submit(None, operation).await?;
-            if let (ChatOperation::CreateRoom { room, access: Access::Public }, Some(keyring)) =
-                (operation, keyring)
+            if let ChatOperation::CreateRoom { room, access: Access::Public } = operation
+                && let Some(keyring) = keyring
             {
                 keyring.record_public(room);
             }

@@ -300,7 +300,8 @@ async fn send_unencrypted(
                     .iter()
                     .zip(answers)
                     .try_for_each(|(planned, answer)| outcome.count(planned, answer))?;
-                (done, operations_done) = (done + 1, operations_done + oldest.operations.len());
+                done += 1;
+                operations_done += oldest.operations.len();
             }
         }
     }
@@ -354,8 +355,9 @@ impl ImportOutcome {
 
     /// Counts an operation's result, and records where it has posted its message.
     pub(super) fn count(&mut self, planned: &PlannedOperation, answer: Answer) -> Result<(), Error> {
-        if let (Some(origin), Some(list), Ok(ChatAnswer::Posted { index, time_us, .. })) =
-            (planned.origin, &mut self.list, ChatAnswer::parse(&answer))
+        if let Some(origin) = planned.origin
+            && let Some(list) = &mut self.list
+            && let Ok(ChatAnswer::Posted { index, time_us, .. }) = ChatAnswer::parse(&answer)
         {
             list.add((index, time_us), origin.digest)?;
         }

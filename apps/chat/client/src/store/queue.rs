@@ -194,7 +194,8 @@ impl QueueDir {
         let Ok(folder) = Lock::for_path(&self.0) else { return Ok(()) };
         let _ = folder.lock();
         for number in self.numbers() {
-            let (Some(queued), path) = (self.peek(number), self.0.join(number.to_string())) else { continue };
+            let Some(queued) = self.peek(number) else { continue };
+            let path = self.0.join(number.to_string());
             let mut attempts = queued.attempts();
             match change(&queued.operation, &mut attempts) {
                 None => fs::remove_file(&path).map_err(|error| files::cannot("remove", &path, &error))?,

@@ -131,11 +131,11 @@ impl Chain {
         clusters: &[Digest],
     ) -> Result<(), DeviceChainError> {
         let device = self.lists.keys.get_mut(&signed.author).filter(|known| !known.is_code);
-        let (Some(ChatOperation::SetEncryptionKey { key, version }), Some(device)) =
-            (verified_operation(signed, clusters), device)
+        let Some(ChatOperation::SetEncryptionKey { key, version }) = verified_operation(signed, clusters)
         else {
             return Err(DeviceChainError::FalseKey);
         };
+        let Some(device) = device else { return Err(DeviceChainError::FalseKey) };
         if version < device.version {
             return Err(DeviceChainError::Older);
         }

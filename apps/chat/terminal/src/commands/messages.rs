@@ -197,7 +197,9 @@ impl Edit {
             return Ok(CommandOutput::new(value, format!("message {index} already has this text")));
         }
         let mut edit = context.compose(room, &Content::Edit { index, text }).await?;
-        if let (ChatOperation::PostContent { notify, .. }, Some(old)) = (&mut edit, old) {
+        if let ChatOperation::PostContent { notify, .. } = &mut edit
+            && let Some(old) = old
+        {
             // Do not notify people whom the original message already notified.
             *notify = BoundedVec::truncated(
                 notify.iter().filter(|key| !old.notify.contains(key)).copied().collect(),

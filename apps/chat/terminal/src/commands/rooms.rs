@@ -108,8 +108,8 @@ fn in_json(
     let mut rooms = Vec::new();
     for view in listed {
         let mut room = serde_json::to_value(view).map_err(CommandError::failed)?;
-        if let (Some(own), Some(fields)) =
-            (own.iter().find(|own| own.room == view.room), room.as_object_mut())
+        if let Some(own) = own.iter().find(|own| own.room == view.room)
+            && let Some(fields) = room.as_object_mut()
             && let Value::Object(more) = serde_json::to_value(own).map_err(CommandError::failed)?
         {
             fields.extend(more);

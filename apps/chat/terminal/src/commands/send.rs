@@ -82,7 +82,8 @@ impl Send {
             }
         };
         let result = result.map_err(CommandError::from);
-        if let (Err(failure), Some(file)) = (&result, &self.receipt)
+        if let Err(failure) = &result
+            && let Some(file) = &self.receipt
             && failure.is_pending()
         {
             note(&format!(

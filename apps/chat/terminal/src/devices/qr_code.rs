@@ -11,7 +11,8 @@ const PLAIN: &str = "\u{1b}[0m";
 
 /// Draws the QR code if stderr is a terminal, with two modules per character.
 pub(super) fn show(link: &str) {
-    let (true, Ok(code)) = (stderr().is_terminal(), QrCode::encode_text(link, QrCodeEcc::Low)) else {
+    let code = QrCode::encode_text(link, QrCodeEcc::Low).ok();
+    let Some(code) = code.filter(|_| stderr().is_terminal()) else {
         return;
     };
     let across = || -MARGIN..code.size() + MARGIN;

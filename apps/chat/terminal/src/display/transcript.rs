@@ -81,7 +81,8 @@ impl Transcript {
 
     /// Formats the next item, which is a message, a poll or a membership change.
     pub(crate) fn format_item(&mut self, ShownItem { item, poll }: &ShownItem) -> String {
-        let (Item::Message(message), Some(poll)) = (item, poll) else { return self.format_plain(item) };
+        let Item::Message(message) = item else { return self.format_plain(item) };
+        let Some(poll) = poll else { return self.format_plain(item) };
         note_voters(poll, &mut self.people);
         // The result lists the choices. A file repeats them, because an import skips the result.
         let text = if self.is_for_terminal { poll_heading(poll) } else { message.text.clone() };

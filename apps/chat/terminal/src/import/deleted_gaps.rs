@@ -88,7 +88,10 @@ impl Gap {
                 && message.time.as_wall().is_some_and(|time| time.0 == self.neighbour.said_us)
         };
         let mut found = (0_u64..).zip(file).filter(is_neighbour);
-        let (Some((at, _)), None) = (found.next(), found.next()) else { return None };
+        let (at, _) = found.next()?;
+        if found.next().is_some() {
+            return None;
+        }
         let offset = at.checked_add(self.deleted.0)?.checked_sub(self.neighbour.index)?;
         file.get(usize::try_from(offset).ok()?)
     }

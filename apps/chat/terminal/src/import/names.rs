@@ -53,7 +53,8 @@ impl NickNames {
             for (holder, name, nick, attempt) in answers {
                 let holder = holder?;
                 let mut own = own_key(identities, &name)?;
-                if let (Some(keys), Some(_)) = (&own, holder)
+                if let Some(keys) = &own
+                    && holder.is_some()
                     && reader.signed_by(keys).person().await? != holder
                 {
                     own = None;

@@ -22,8 +22,9 @@ pub(super) fn read(source: &Source, options: &Reading) -> Result<Parsed, Command
     })?;
     note_namesakes(file, &chat.namesakes);
     name_exporter(&mut chat, options.me.as_deref(), file)?;
-    if let (Some(order), Some(first), Some(last)) =
-        (chat.date_order, chat.messages.first(), chat.messages.last())
+    if let Some(order) = chat.date_order
+        && let Some(first) = chat.messages.first()
+        && let Some(last) = chat.messages.last()
     {
         note(&format!(
             "{file}: a WhatsApp export from {} to {}. Its dates are read as {} (--date-order changes that). Photos \

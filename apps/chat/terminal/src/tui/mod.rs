@@ -169,7 +169,9 @@ async fn event_loop(
         notices.notify(state, &worker.context);
         worker.mark_read(state.rooms.marks());
         own_marks.update(state, &worker.context);
-        if let (Some(before), Some(room)) = (state.next_page_end(), &state.room) {
+        if let Some(before) = state.next_page_end()
+            && let Some(room) = &state.room
+        {
             worker.load_earlier(room.clone(), before);
         }
         tokio::select! {

@@ -73,7 +73,8 @@ impl State {
 
     /// Returns true if an unread message has passed the top of the screen unseen.
     pub(super) fn has_unread_above(&self) -> bool {
-        let (Some(first), Some(visible)) = (self.first_unread(), &self.visit.visible) else { return false };
+        let Some(first) = self.first_unread() else { return false };
+        let Some(visible) = &self.visit.visible else { return false };
         first < visible.start && !(self.visit.started == Some(first) && visible.start <= first + 1)
     }
 
@@ -96,7 +97,8 @@ impl State {
     /// Moves the position past the messages that the user sees. The room list counts no unread
     /// messages in a room whose end is on screen.
     pub(super) fn mark_read(&mut self) {
-        let (Some(room), Some(visible)) = (self.room.clone(), self.visit.visible.clone()) else { return };
+        let Some(room) = self.room.clone() else { return };
+        let Some(visible) = self.visit.visible.clone() else { return };
         if self.is_watched() && !self.has_unread_above() {
             self.visit.started = (visible.end < self.next()).then_some(visible.end).filter(|_| self.back > 0);
             if self.seen.get(&room).is_none_or(|seen| *seen < visible.end) {

@@ -193,10 +193,10 @@ fn a_move_to_a_new_cluster_cannot_replace_a_room(demo: &Demo, replicas: &LyingRe
         Rotation { step, person, device: person, commitment, signature, index: 0, time_us: 0, wrapped };
     replicas.lie(move |query, answer| match (query, answer) {
         (_, ChatAnswer::Seals { seals }) => {
-            seals
-                .iter_mut()
-                .filter(|seal| seal.room == room)
-                .for_each(|seal| (seal.number, seal.id) = (1, id));
+            seals.iter_mut().filter(|seal| seal.room == room).for_each(|seal| {
+                seal.number = 1;
+                seal.id = id;
+            });
         }
         (ChatQuestion::Rotations { room: asked, .. }, ChatAnswer::Rotations { rotations, newest })
             if *asked == room =>

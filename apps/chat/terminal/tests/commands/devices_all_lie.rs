@@ -57,7 +57,9 @@ impl<'a> Scene<'a> {
 
     fn lie_about_offers(&self, lie: impl Fn(&PublicKey, &mut OfferView) + Send + Sync + 'static) {
         self.replicas.lie(move |query, answer| {
-            if let (ChatQuestion::Offer { key }, ChatAnswer::Offer { offer: Some(offer) }) = (query, answer) {
+            if let ChatQuestion::Offer { key } = query
+                && let ChatAnswer::Offer { offer: Some(offer) } = answer
+            {
                 lie(key, offer);
             }
         });

@@ -131,7 +131,10 @@ fn a_room_must_extend_its_pin(scene: &Scene<'_>) {
     scene.replicas.lie(move |query, answer| match (query, answer) {
         (_, ChatAnswer::Seals { seals }) => {
             let own = seals.iter_mut().filter(|seal| seal.room == room);
-            own.for_each(|seal| (seal.number, seal.id) = (1, first));
+            for seal in own {
+                seal.number = 1;
+                seal.id = first;
+            }
         }
         (ChatQuestion::Rotations { room: asked, .. }, ChatAnswer::Rotations { rotations, .. })
             if *asked == room =>

@@ -141,9 +141,8 @@ fn a_replica_reads_public_rooms_by_signing_the_query() {
     assert!(town.ask_as_stranger(&signed).is_ok());
     assert_eq!(refused(town.ask_as_stranger(&by(&member(3), &lines("attic")).unwrap())), "no-such-room");
     assert_eq!(refused(Town::with_rules(4).ask_as_stranger(&signed)), "bad-operation");
-    let (ChatQuestion::Vouched { approval, .. }, Some(ChatQuestion::Vouched { question: query, .. })) =
-        (&signed, by(&member(3), &ChatQuestion::Seats {}))
-    else {
+    let ChatQuestion::Vouched { approval, .. } = &signed else { panic!("both are vouched for") };
+    let Some(ChatQuestion::Vouched { question: query, .. }) = by(&member(3), &ChatQuestion::Seats {}) else {
         panic!("both are vouched for")
     };
     let moved = ChatQuestion::Vouched { approval: *approval, question: query };

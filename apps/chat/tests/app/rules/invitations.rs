@@ -155,7 +155,8 @@ fn a_valid_link_reveals_its_creator_and_room_to_its_holder() {
     let mut town = Town::new();
     let ada = person(1);
     let eve = person(3);
-    let (link, another) = (link(0), link(1));
+    let another = link(1);
+    let link = link(0);
     town.create_link(&ada, 0, 5).unwrap();
     let told = |town: &Town, by| {
         let status = town.status(by, 0);

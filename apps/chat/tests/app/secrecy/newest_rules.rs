@@ -47,7 +47,9 @@ impl Caller {
             None if self == Self::Replica => vouched(query),
             None => query.clone(),
         };
-        if let (Self::Forger, ChatQuestion::Signed { reader, .. }) = (self, &mut wrapped) {
+        if let Self::Forger = self
+            && let ChatQuestion::Signed { reader, .. } = &mut wrapped
+        {
             *reader = target.creator;
         }
         wrapped.encode()

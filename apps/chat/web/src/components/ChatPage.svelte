@@ -183,7 +183,11 @@
   {:else if lazy.hasFailed && isWaiting}
     <Dialog
       title="This screen could not be loaded"
-      onclose={() => (view.close(), ([view.isAskingMachines, view.dialog] = [false, null]))}
+      onclose={() => {
+        view.close();
+        view.isAskingMachines = false;
+        view.dialog = null;
+      }}
     >
       <p>Check your connection and reload the page. Your draft is saved.</p>
     </Dialog>

@@ -151,7 +151,10 @@
             class="link t13"
             aria-expanded={chosen === replica.id}
             aria-label="Break it: {midSentence(cluster.nameOf(replica.id))}"
-            onclick={() => ([chosen, refused] = [chosen === replica.id ? null : replica.id, { reason: '', broken }])}
+            onclick={() => {
+              chosen = chosen === replica.id ? null : replica.id;
+              refused = { reason: '', broken };
+            }}
           >
             Break it
           </button>

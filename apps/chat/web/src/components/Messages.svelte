@@ -462,7 +462,10 @@
   onwheel={() => (isSteered = true)}
   onkeydown={keyed}
   onpointerover={over}
-  onpointerleave={() => ([active, pointed] = [null, undefined])}
+  onpointerleave={() => {
+    active = null;
+    pointed = undefined;
+  }}
   onfocusin={(event) => (active = indexOf(event.target))}
   onpointerdown={pressed}
   onpointermove={moved}

@@ -250,7 +250,10 @@
       autocomplete="off"
       bind:value={wanted}
       bind:this={field}
-      oninput={() => ([chosen, shownMatches] = [0, MAX_MESSAGES])}
+      oninput={() => {
+        chosen = 0;
+        shownMatches = MAX_MESSAGES;
+      }}
       onkeydown={keyed}
       data-first
     />

@@ -20,7 +20,15 @@
 {#if isInvited || others.length > 0}
   <p class="usual t13">
     <span class="dim">Already a member?</span>
-    <button class="link" onclick={() => ([isOpen, isCopied] = [true, false])}>Open at my usual address</button>
+    <button
+      class="link"
+      onclick={() => {
+        isOpen = true;
+        isCopied = false;
+      }}
+    >
+      Open at my usual address
+    </button>
   </p>
 {/if}
 {#if isOpen}

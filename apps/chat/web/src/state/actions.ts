@@ -105,7 +105,10 @@ export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[]
   const { composer } = room;
   // A provisional index stays, and is looked up when the upload has ended.
   const quote = quoteOf(chat, room, composer.reply).reply ?? composer.reply;
-  files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), quote]));
+  files.slice(0, 1).forEach((first) => {
+    first.text = wellFormed(written);
+    first.reply = quote;
+  });
   composer.attached = composer.attached.filter((one) => !files.includes(one));
   composer.leaving = [...composer.leaving, ...files];
   composer.sent();

@@ -122,7 +122,8 @@ export class ComposerState {
   detach(file: Upload): void {
     file.stop();
     const isOther = (one: Upload) => one !== file;
-    [this.attached, this.leaving] = [this.attached.filter(isOther), this.leaving.filter(isOther)];
+    this.attached = this.attached.filter(isOther);
+    this.leaving = this.leaving.filter(isOther);
     this.#keep();
   }
 

@@ -11,7 +11,10 @@ class LazyBundle {
 
   async load(): Promise<void> {
     await import('../components/lazy.ts').then(
-      (parts) => ([this.parts, this.hasFailed] = [parts, false]),
+      (parts) => {
+        this.parts = parts;
+        this.hasFailed = false;
+      },
       () => (this.hasFailed = true),
     );
   }

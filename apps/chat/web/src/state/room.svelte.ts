@@ -188,7 +188,9 @@ export class Room {
     this.entries.beginAt(page.entries[0]?.index ?? 0);
     const wasLoaded = this.isLoaded && !hasUnsaved;
     this.#floor = page.floor ?? 0;
-    [this.#hasPage, this.hasEarlier, this.savedMs] = [true, this.entries.first > this.#floor, null];
+    this.#hasPage = true;
+    this.hasEarlier = this.entries.first > this.#floor;
+    this.savedMs = null;
     this.#take(page);
     this.isLoaded = wasLoaded && this.items.length > 0;
     return true;

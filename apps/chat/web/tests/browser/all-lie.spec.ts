@@ -104,7 +104,9 @@ test('all replicas together cannot read a room: members make its keys and encryp
   person,
   demo,
 }) => {
-  const [page, dan] = [await person(0, 'Wanda'), await user(demo, 'dan'), await user(demo, 'eli')];
+  const page = await person(0, 'Wanda');
+  const dan = await user(demo, 'dan');
+  await user(demo, 'eli');
   const replicas = await LyingReplicas.inFrontOf(demo, page);
   const own = await encryptionPair(page);
   const planted = random(32);

@@ -25,7 +25,8 @@ const onEveryHost = <T>(work: (host: BoardHost) => Promise<T>) => Promise.all([s
 const serve = (options = '') => server.start(`serve --listen 127.0.0.1:${sitePort}${options}`, /Serving/);
 
 test.beforeEach(async () => {
-  [folder, sitePort] = [await mkdtemp(join(tmpdir(), 'outvote-page-')), await freePorts()];
+  folder = await mkdtemp(join(tmpdir(), 'outvote-page-'));
+  sitePort = await freePorts();
   const port = await freePorts();
   server = new BoardHost(join(folder, 'host-0'), port);
   others = [1, 2, 3].map((id) => new BoardHost(join(folder, `host-${id}`), port + id));

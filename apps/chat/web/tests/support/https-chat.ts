@@ -9,7 +9,8 @@ import { PrivateCluster } from './private.ts';
 import { soon } from './soon.ts';
 
 export const PHONE = { viewport: { width: 390, height: 760 }, reducedMotion: 'reduce' } as const;
-export const [ADA, BEN] = ['https://ada.test', 'https://ben.test'];
+export const ADA = 'https://ada.test';
+export const BEN = 'https://ben.test';
 
 type Owner = 'Ada' | 'Ben';
 

@@ -68,7 +68,9 @@ pub(crate) struct Attack {
 
 impl Attack {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        if let (Some(name), Some(committee)) = (&self.crowd, &self.committee) {
+        if let Some(name) = &self.crowd
+            && let Some(committee) = &self.committee
+        {
             let file = outvote_node::load_committee(committee)?;
             return multi_thread_runtime()?.block_on(crowd::serve(name, file)).map_err(failure_of);
         }

@@ -131,7 +131,8 @@ fn busy_share() -> Option<f64> {
     let before = ticks()?;
     std::thread::sleep(CPU_SAMPLE_TIME);
     let after = ticks()?;
-    let [idle, all] = [after.0.checked_sub(before.0)?, after.1.checked_sub(before.1)?];
+    let idle = after.0.checked_sub(before.0)?;
+    let all = after.1.checked_sub(before.1)?;
     (all > 0).then(|| 1.0 - idle as f64 / all as f64)
 }
 

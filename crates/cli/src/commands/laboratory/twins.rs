@@ -97,7 +97,10 @@ impl Twins {
         let bar = bar(0, "{bar:40} {pos}/{len} scenarios, {msg}");
         let mut reported = 0;
         let report = campaign(&options, |report| {
-            if let (0, Some(total), Some(details)) = (report.scenarios, report.total, report.unreduced) {
+            if report.scenarios == 0
+                && let Some(total) = report.total
+                && let Some(details) = report.unreduced
+            {
                 bar.suspend(|| {
                     note(&format!(
                         "{total} scenarios, reduced from {details} by skipping scenarios that differ only \

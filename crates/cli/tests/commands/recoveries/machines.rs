@@ -265,7 +265,8 @@ impl World {
     fn found_successor(&mut self, founder: Person, arguments: &str) {
         let line = format!("restore {arguments} --successor --home {}", self.home(founder));
         self.machines = vec![self.restore(&line, "The replica runs until you stop")];
-        (self.operator, self.dirs) = (founder, vec![self.home(founder).into()]);
+        self.dirs = vec![self.home(founder).into()];
+        self.operator = founder;
         self.make_link();
     }
 

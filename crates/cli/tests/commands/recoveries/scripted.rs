@@ -205,7 +205,7 @@ fn leave_pending(world: &World, operation: &ChatOperation, queued: bool) {
     let eve = dir.identities().load(None).unwrap();
     let cluster = dir.cluster_ids().unwrap()[0];
     Outbox::new(eve.data_file(&cluster, Identity::OUTBOX), eve.signer()).store(operation.encode()).unwrap();
-    if let (ChatOperation::PostContent { content, .. }, true) = (operation, queued) {
+    if queued && let ChatOperation::PostContent { content, .. } = operation {
         let text = format!("{}\n1000 {}", hex::encode(operation.encode()), Digest::of(content).to_hex());
         fs::write(eve.data_file(&cluster, UNSENT).join(world.new_id().to_string()), text).unwrap();
     }

@@ -43,7 +43,8 @@ const ADVICE: &str = "Take the time from `context.time`, use `BTreeMap` instead 
 ///     }
 /// }
 ///
-/// let (mut sandbox, ada) = (Sandbox::new(Echo), PublicKey([1; 32]));
+/// let mut sandbox = Sandbox::new(Echo);
+/// let ada = PublicKey([1; 32]);
 /// assert_eq!(sandbox.apply(ada, b"hello"), Answer::done(b"hello".to_vec()));
 /// assert_eq!(sandbox.query(b""), Answer::done(b"hello".to_vec()));
 /// ```

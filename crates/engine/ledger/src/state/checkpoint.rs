@@ -130,7 +130,9 @@ impl CheckpointState {
                 }
                 // These conversions always succeed, because the same size limits were enforced when
                 // the pair was written.
-                if let (Some(key), Some(value)) = (Blob::new(key.to_vec()), Blob::new(value.to_vec())) {
+                if let Some(key) = Blob::new(key.to_vec())
+                    && let Some(value) = Blob::new(value.to_vec())
+                {
                     pairs.push((key, value));
                     bytes += size;
                 }
@@ -284,7 +286,8 @@ impl Checkpoints {
             Fetch::Bucket { checkpoint, bucket, after, .. } => {
                 let state = self.snapshot(*checkpoint);
                 let bucket = u8::try_from(*bucket).ok().filter(|bucket| usize::from(*bucket) < STATE_BUCKETS);
-                let (Some(state), Some(bucket)) = (state, bucket) else { return Ok(None) };
+                let Some(state) = state else { return Ok(None) };
+                let Some(bucket) = bucket else { return Ok(None) };
                 state.chunk(bucket, after).map(Some)
             }
             Fetch::Batches { .. } | Fetch::Block { .. } | Fetch::Range { .. } => Ok(None),

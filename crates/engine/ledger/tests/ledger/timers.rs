@@ -113,7 +113,8 @@ fn a_timer_counts_towards_its_account_until_it_fires_or_is_cancelled() {
 fn a_preview_gives_the_root_after_the_due_timers_and_changes_nothing() {
     let timers = ["in 1 log a", "in 1 refuse k", "in 1 cancel 4", "in 1 log c", "in 1 in 0 log d"];
     for is_flushed in [false, true] {
-        let (mut bench, mut unpreviewed) = (bench(), bench());
+        let mut unpreviewed = bench();
+        let mut bench = bench();
         run(&mut bench, &timers);
         run(&mut unpreviewed, &timers);
         if is_flushed {

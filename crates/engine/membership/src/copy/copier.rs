@@ -330,7 +330,9 @@ impl Copier {
         if let Some(mut visit) = self.visits.remove(&member) {
             let step = visit.on_answer(&self.verifier, answer);
             self.continue_visit(state, outbox, visit, step);
-        } else if let (Wait::Transfer, Some(from)) = (&self.wait, id_in(&self.committee, &member)) {
+        } else if let Wait::Transfer = &self.wait
+            && let Some(from) = id_in(&self.committee, &member)
+        {
             outbox.outputs.push(state_data(from, answer));
         }
     }

@@ -213,7 +213,8 @@ impl Replica {
         self.disk.durable_lease = self.disk.promise.lease;
         let lock = self.lock.clone();
         let sequence = lock.rank.sequence;
-        if let (true, Some(certificate)) = (lock.rank.view == view, lock.certificate)
+        if lock.rank.view == view
+            && let Some(certificate) = lock.certificate
             && self.chain.holds(lock.id, sequence)
         {
             // D9: if the lock is at or above the lease, this ends the abstention.

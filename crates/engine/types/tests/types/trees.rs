@@ -93,7 +93,8 @@ fn assert_proven_together(tree: &Tree, leaves: &[Digest], positions: &[usize]) {
 #[test]
 fn a_multiproof_agrees_with_the_individual_proofs() {
     for count in 1..=10usize {
-        let (leaves, tree) = (leaves(count), Tree::new(leaves(count)));
+        let tree = Tree::new(leaves(count));
+        let leaves = leaves(count);
         for chosen in 1..1usize << count {
             let positions: Vec<usize> = (0..count).filter(|at| (chosen >> at) & 1 == 1).collect();
             assert_proven_together(&tree, &leaves, &positions);
@@ -101,7 +102,8 @@ fn a_multiproof_agrees_with_the_individual_proofs() {
         assert_eq!(tree.paths(&Vec::from_iter(0..count)), MultiProof::of_all(count), "all prove each other");
     }
     for count in 11..=36usize {
-        let (leaves, tree) = (leaves(count), Tree::new(leaves(count)));
+        let tree = Tree::new(leaves(count));
+        let leaves = leaves(count);
         for (first, end) in (0..count).flat_map(|first| (first + 1..=count).map(move |end| (first, end))) {
             assert_proven_together(&tree, &leaves, &Vec::from_iter(first..end));
         }

@@ -379,9 +379,8 @@ impl Announce {
 
     /// This is not refused, because replicas behind one reverse proxy can share a web address.
     fn warn_of_shared_web_address(&self, operator: &Operator, own: &Member) {
-        let (Some(http), file) = (self.http.as_ref().map(PublicAddress::as_str), operator.committee()) else {
-            return;
-        };
+        let Some(http) = self.http.as_ref().map(PublicAddress::as_str) else { return };
+        let file = operator.committee();
         let mut members = file.committee.members.iter().zip(&file.http);
         if let Some(id) =
             members.position(|(member, other)| member != own && other.eq_ignore_ascii_case(http))

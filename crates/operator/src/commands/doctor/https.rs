@@ -10,10 +10,8 @@ use std::io::ErrorKind;
 /// Adds nothing if the replica has no HTTPS settings.
 pub(super) fn examine(name: &str, home: &NodeDir, is_running: bool, findings: &mut Vec<Finding>) {
     // Another finding reports an invalid configuration.
-    let (Ok(Settings { https: Some(config), .. }), Ok(runtime)) = (Settings::load(&home.config()), runtime())
-    else {
-        return;
-    };
+    let Ok(Settings { https: Some(config), .. }) = Settings::load(&home.config()) else { return };
+    let Ok(runtime) = runtime() else { return };
     let is_denied = |error: std::io::Error| error.kind() == ErrorKind::PermissionDenied;
     if !config.behind_proxy && std::fs::File::open(home.link_key()).is_err_and(is_denied) {
         return findings.push(Finding::unchecked(

@@ -127,7 +127,8 @@ fn latest_lineage(home: &NodeDir, survey: Option<&Survey>) -> Result<CommitteeCh
 /// member deletes its consensus key (H21).
 fn has_left(home: &NodeDir, user: u32, survey: Option<&Survey>) -> bool {
     let link = KeyFile::load_as(&home.link_key(), KeyRole::Link, user).map(|pair| pair.public_key());
-    let (Ok(link), Ok(lineage)) = (link, latest_lineage(home, survey)) else { return false };
+    let Ok(link) = link else { return false };
+    let Ok(lineage) = latest_lineage(home, survey) else { return false };
     lineage.base().former_keys.contains(&link) && !lineage.present().has_key(&link)
 }
 

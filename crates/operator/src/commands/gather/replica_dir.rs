@@ -162,7 +162,8 @@ impl ReplicaDir {
 
     /// Tells the other members if the owner has passed a new address for a member.
     pub(super) fn announce_changed_address(&self, options: &Gather, handle: &NodeHandle) {
-        let (Some(me), Ok(own)) = (handle.place(), self.identity()) else { return };
+        let Some(me) = handle.place() else { return };
+        let Ok(own) = self.identity() else { return };
         if options.address.is_some()
             && handle.committee().address(me) != Some(&own.address)
             && let Err(refusal) = handle.announce_address(&own.address, Some(&own.http))
@@ -217,7 +218,10 @@ impl ReplicaDir {
         };
         let mut token =
             given.or(saved).map(|token| if Some(token) == saved { Token::Saved } else { Token::New });
-        if let (Some(dir), Some(given), Stage::Member | Stage::Outside) = (dir, given, stage) {
+        if let Some(dir) = dir
+            && let Some(given) = given
+            && let Stage::Member | Stage::Outside = stage
+        {
             let lineage = dir.home.lineage()?;
             let inviting = lineage.committee(given.anchor.map_or(Epoch(0), |anchor| anchor.epoch));
             // A member may only repeat the command with which it joined, or with which it invites.

@@ -90,7 +90,9 @@ impl Save {
         let consents = self.signed.iter().map(|path| read_signed(path)).collect::<Result<Vec<_>, _>>()?;
         // Hold the locks until the end, so that no demo starts in these directories meanwhile.
         let (homes, _locks) = self.homes()?;
-        if let ([home], [_, ..]) = (&homes[..], &consents[..]) {
+        if let [home] = &homes[..]
+            && let [_, ..] = &consents[..]
+        {
             let replica = open_replica(hooks, home, None)?;
             let _lock = replica.directory_lock();
             let (snapshot, faults) = with_spinner("saving the state", |on_progress| {

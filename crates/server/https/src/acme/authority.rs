@@ -23,7 +23,9 @@ pub(crate) struct Authority {
 impl Authority {
     /// Fails if the authority is Let's Encrypt and could never validate the host.
     pub(crate) fn of(home: &Path, config: &HttpsConfig) -> Result<Self, Error> {
-        if let (None, Some(reason)) = (&config.acme_directory, why_not_public(&config.host)) {
+        if config.acme_directory.is_none()
+            && let Some(reason) = why_not_public(&config.host)
+        {
             return Err(Error::NotPublic { host: config.host.to_string(), reason });
         }
         let directory = config.acme_directory.as_deref().unwrap_or(LetsEncrypt::Production.url()).into();

@@ -150,7 +150,9 @@ impl Renewer {
     async fn check_renewal_info(&mut self) {
         let request = async { self.account().await.ok()?.renewal_info(&self.certificate_id()?).await.ok() };
         let response = AssertUnwindSafe(request).catch_unwind().await.ok().flatten();
-        if let (Some((info, _)), Some(certificate)) = (&response, &self.certificate) {
+        if let Some((info, _)) = &response
+            && let Some(certificate) = &self.certificate
+        {
             let window =
                 (clock::seconds(info.suggested_window.start), clock::seconds(info.suggested_window.end));
             self.schedule.on_renewal_window(&certificate.fields, window);

@@ -60,7 +60,9 @@ impl AuditThread {
     /// Returns true if the record was saved. Only the first of several failures is logged.
     fn save(&self, was_saved: bool) -> bool {
         let saved = self.record.save(&self.identity.home);
-        if let (Err(error), true) = (&saved, was_saved) {
+        if let Err(error) = &saved
+            && was_saved
+        {
             tracing::warn!(%error, "cannot save which blocks have unverified client signatures");
         }
         saved.is_ok()

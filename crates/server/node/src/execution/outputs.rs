@@ -50,8 +50,8 @@ impl ExecutionOutputs for NoReplica {
 
     fn send_to_consensus(&mut self, message: FromLedger) {
         use FromLedger::{FetchState, StateInstalled, StateKept};
-        if let (Some(copier), FetchState { .. } | StateInstalled { .. } | StateKept { .. }) =
-            (&self.0, &message)
+        if let Some(copier) = &self.0
+            && let FetchState { .. } | StateInstalled { .. } | StateKept { .. } = &message
         {
             // Sending fails if the copier has already finished.
             let _ = copier.send(message);

@@ -403,7 +403,9 @@ impl CoreThread {
     /// which the step began.
     fn step(&mut self, event: Event) -> Instant {
         let now = self.clock.now();
-        if let (Some(recorder), Event::Frame { from, bytes }) = (&self.recorder, &event) {
+        if let Some(recorder) = &self.recorder
+            && let Event::Frame { from, bytes } = &event
+        {
             recorder.record_frame(Clock::wall(), self.report.identity.me, *from, bytes);
         }
         let actions = match self.lies.on_event(now, event) {

@@ -74,7 +74,9 @@ impl Recorder {
     /// Errors are ignored, because the record only serves diagnosis, and the log and the database
     /// report a failing disk.
     fn write(&mut self, running: Option<(CommandStage, LoggedCommand)>) {
-        if let (None, Some(path)) = (&self.file, &self.path) {
+        if self.file.is_none()
+            && let Some(path) = &self.path
+        {
             let mut options = OpenOptions::new();
             self.file = options.write(true).create(true).truncate(false).unix_mode(0o600).open(path).ok();
         }

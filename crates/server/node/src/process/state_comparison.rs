@@ -65,7 +65,9 @@ impl StateComparison {
                 replica_list(&others)
             )
         });
-        if let (Some(problem), None) = (&problem, &self.problem) {
+        if let Some(problem) = &problem
+            && self.problem.is_none()
+        {
             tracing::error!("{problem}. Check that the application is deterministic");
         }
         self.problem = problem;

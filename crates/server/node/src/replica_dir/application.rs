@@ -70,13 +70,13 @@ impl NodeDir {
                  bytes, without leading or trailing spaces"
             )));
         }
-        let (Some(owner), wanted) = (self.application()?, application) else {
+        let Some(owner) = self.application()? else {
             return Ok(application.is_none());
         };
-        if wanted == Some(&owner) {
+        if application == Some(&owner) {
             return Ok(true);
         }
-        let other = wanted.map_or("an unnamed application".into(), |name| format!("`{name}`"));
+        let other = application.map_or("an unnamed application".into(), |name| format!("`{name}`"));
         let message = format!(
             "this replica directory belongs to the application `{owner}`, but this program runs {other}, \
              which would misread its data. Give each application its own directory. If it is the same \

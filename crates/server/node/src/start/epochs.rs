@@ -61,7 +61,9 @@ impl Epochs {
         let resources = Arc::new(resources);
         let events = mpsc::unbounded_channel().1;
         let mut address = resources.home.own_place();
-        if let (Some(saved), Some(http)) = (&mut address, &resources.web_address) {
+        if let Some(saved) = &mut address
+            && let Some(http) = &resources.web_address
+        {
             saved.place.http.clone_from(http);
         }
         let key = Arc::clone(&resources.scheme);
@@ -212,7 +214,8 @@ impl Epochs {
 
     /// Starts the next runtime, either as a member or without a consensus core.
     async fn start_runtime(&mut self, is_first: bool) -> Result<(), NodeError> {
-        let (resources, Some(log)) = (Arc::clone(&self.resources), self.log.take()) else { return Ok(()) };
+        let resources = Arc::clone(&self.resources);
+        let Some(log) = self.log.take() else { return Ok(()) };
         let lineage = Arc::clone(&resources.state.identity().lineage);
         let epoch = lineage.epoch();
         let base = lineage.base();

@@ -155,10 +155,10 @@ impl MembershipMaintenance {
             (0..).map(ReplicaId).zip(self.filed.addresses.iter().zip(&self.filed.http))
         {
             links.iter().for_each(|links| links.set_address(id, address));
-            resources
-                .state
-                .status
-                .change_entry(id, |entry| (entry.address, entry.http) = (address.clone(), http.clone()));
+            resources.state.status.change_entry(id, |entry| {
+                entry.address = address.clone();
+                entry.http = http.clone();
+            });
         }
         blocking(resources, move |resources| save_current_committee(&resources.home, &identity, &names)).await
     }

@@ -81,7 +81,9 @@ impl Rejoining {
         self.saved = record;
         let written = blocking(resources, move |_| replace(&path, &bytes)).await;
         let has_warned = std::mem::replace(&mut self.is_unsaved, written.is_err());
-        if let (Err(error), false) = (written, has_warned) {
+        if let Err(error) = written
+            && !has_warned
+        {
             tracing::warn!(%error, "cannot save which requests to rejoin were refused or approved automatically, so a restart forgets that");
         }
     }

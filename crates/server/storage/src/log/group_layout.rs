@@ -94,9 +94,8 @@ impl<D: Disk> Log<D> {
     /// D12: appends the second copy of the group's latest voting state, far enough from the first
     /// that one disk fault cannot destroy both.
     pub(super) fn push_second_copy(&mut self) -> Result<(), StorageError> {
-        let (Some(first), VotingStatus::Held(held)) = (self.first_copy.take(), &self.promises) else {
-            return Ok(());
-        };
+        let Some(first) = self.first_copy.take() else { return Ok(()) };
+        let VotingStatus::Held(held) = &self.promises else { return Ok(()) };
         let record = voting_record(held.counter, &held.payload);
         let target = self.begin_group()?;
         while self.group.count() <= first + COPY_DISTANCE_SECTORS {

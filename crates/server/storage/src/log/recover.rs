@@ -232,7 +232,9 @@ impl Scan {
         if group.is_some() {
             self.search.end_segment(sectors);
         }
-        if let (Some(torn), Some((sector, error)), None) = (torn_at, reader.unreadable(), limit)
+        if let Some(torn) = torn_at
+            && let Some((sector, error)) = reader.unreadable()
+            && limit.is_none()
             && *sector >= torn
         {
             // A torn write gives wrong bytes, not a read error. This data was therefore durable and
@@ -240,7 +242,9 @@ impl Scan {
             return Err(error.clone());
         }
         self.tail = Some((number, tail_start));
-        if let (Some(sector), None) = (torn_at, limit) {
+        if let Some(sector) = torn_at
+            && limit.is_none()
+        {
             let offset = u64::from(sector) * SECTOR_BYTES as u64;
             let dropped_bytes = (u64::from(sectors) * SECTOR_BYTES as u64).saturating_sub(offset);
             self.torn_tail.get_or_insert(TornTail { file: file_name(number), offset, dropped_bytes });

@@ -197,7 +197,8 @@ impl StateStore {
             }
             std::thread::sleep(POLL_INTERVAL);
         }
-        let (Some(Ok(draft)), Some((_, options))) = (self.draft.take(), &self.file) else { return Ok(false) };
+        let Some(Ok(draft)) = self.draft.take() else { return Ok(false) };
+        let Some((_, options)) = &self.file else { return Ok(false) };
         let Draft { store, target, path, .. } = *draft;
         // Not every system can rename open files.
         let renamed = store.close().and_then(|()| {

@@ -125,7 +125,7 @@ impl Life {
     /// Replicas show a client lists and keys that she never signed for this chat, and her newest
     /// list behind a past in which he gave her devices his encryption key.
     pub(super) fn check_his_forgeries(&mut self) -> Kept {
-        let (Some(hers), false) = (self.her_device(), self.his.is_empty()) else { return Ok(()) };
+        let Some(hers) = self.her_device().filter(|_| !self.his.is_empty()) else { return Ok(()) };
         let his = self.one_of_his();
         let new = self.make(false);
         let list = set(&self.list(&[hers.clone(), new]));

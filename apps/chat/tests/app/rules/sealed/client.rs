@@ -402,7 +402,9 @@ impl Device {
         let first = first.max(plan.roster().seat(&self.person).unwrap().first_key);
         let keys: Vec<_> =
             self.room_keys.range(first..).map(|(number, key)| (*number, key.clone())).collect();
-        if let (Some(&(first, _)), Some(&(last, _))) = (keys.first(), keys.last()) {
+        if let Some(&(first, _)) = keys.first()
+            && let Some(&(last, _)) = keys.last()
+        {
             let room = self.room.clone();
             let sealed = Blob::new(share(&keys, reader).unwrap()).unwrap();
             self.act(town, &ChatOperation::ShareKeys { room, device, first, last, sealed })?;

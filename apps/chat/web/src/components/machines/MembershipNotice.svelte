@@ -26,7 +26,10 @@
       : `${joined.map((id, at) => (at === 0 ? cluster.nameOf(id) : midSentence(cluster.nameOf(id)))).join(' and ')} ${gone > 0 ? 'took over' : 'joined'}`,
   );
 
-  const move = () => ([view.isAskingMachines, view.dialog] = [false, { kind: 'move' }]);
+  function move() {
+    view.isAskingMachines = false;
+    view.dialog = { kind: 'move' };
+  }
 </script>
 
 {#if committeeFollower.fork !== null}

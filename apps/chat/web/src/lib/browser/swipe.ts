@@ -5,11 +5,10 @@
 
 /** A touch that has moved at most this many pixels still counts as a press. */
 const SLACK = 10;
-/**
- * How far the message can follow the finger, and the distance from which releasing it starts a
- * reply.
- */
-export const [MAX_PULL, ENOUGH_PULL] = [56, 40];
+/** How far the message can follow the finger. */
+export const MAX_PULL = 56;
+/** The distance from which releasing the message starts a reply. */
+export const ENOUGH_PULL = 40;
 
 export class Swipe {
   /**

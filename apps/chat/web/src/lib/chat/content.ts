@@ -61,10 +61,13 @@ export type Content =
   /** Content from a newer version. Unknown system notes are not displayed. */
   | { kind: 'unknown'; isNote: boolean };
 
-/** The content kinds of an encrypted message, and of an encrypted edit or reaction. */
-export const [SEALED, SEALED_ASIDE] = [4, 5];
+/** The content kind of an encrypted message. */
+export const SEALED = 4;
+/** The content kind of an encrypted edit or reaction. */
+export const SEALED_ASIDE = 5;
 /** Content kinds that only occur encrypted and are not displayed as rows. */
-export const [TITLE, NOTEBOOK] = [6, 7];
+export const TITLE = 6;
+export const NOTEBOOK = 7;
 const BLOB = 8;
 export const BLOB_ID_BYTES = 44;
 export const MAX_WAVEFORM_LEVELS = 256;

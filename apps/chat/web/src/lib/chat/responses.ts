@@ -62,7 +62,9 @@ function message(reader: Reader, room: string): Entry {
   const at = place(reader);
   text(reader); // Skip the room's name.
   const head = { room, ...at, ...writer(reader) };
-  const [bytes, , isHidden] = [text(reader), reader.bool(), reader.bool()];
+  const bytes = text(reader);
+  reader.bool(); // Skip the flag that says whether it was edited.
+  const isHidden = reader.bool();
   return { ...head, notify: [], content: isHidden ? '00' : toHex(contentOfText(bytes)), isHidden };
 }
 

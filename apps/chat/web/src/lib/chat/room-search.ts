@@ -101,7 +101,8 @@ export class RoomSearch {
       this.#cacheEnd ??= { from: end, sinceUs: this.sinceUs, locked: this.locked };
     }
     const [oldest] = this.#take(entries);
-    [this.from, this.sinceUs] = [from, oldest?.originalTimeUs ?? oldest?.timeUs ?? this.sinceUs];
+    this.from = from;
+    this.sinceUs = oldest?.originalTimeUs ?? oldest?.timeUs ?? this.sinceUs;
     this.#countLocked(entries);
   }
 

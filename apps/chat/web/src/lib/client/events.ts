@@ -91,7 +91,8 @@ export class Events {
       source.addEventListener(kind, (event) => {
         const now = Math.floor(performance.now() / 1_000);
         const data = String((event as MessageEvent).data);
-        [second, count] = [now, now === second ? count + 1 : 1];
+        count = now === second ? count + 1 : 1;
+        second = now;
         if (count > FLOOD || data.length > MAX_ANSWER_BYTES) {
           this.#leave(origin);
         } else if (count <= MAX_EVENTS) {

@@ -8,11 +8,10 @@ import { areEqual } from 'outvote-client/encoding';
 import { type DeviceList, type Listed, NO_KEY } from './list.ts';
 
 export const DAY_US = 24 * 3_600 * 1_000_000;
-/**
- * How long a key must be listed before it can sign a recovery override, and how long it keeps that
- * right after being revoked.
- */
-export const [OVERRIDE_AFTER_US, OVERRIDE_KEPT_US] = [7 * DAY_US, 90 * DAY_US];
+/** How long a key must be listed before it can sign a recovery override. */
+export const OVERRIDE_AFTER_US = 7 * DAY_US;
+/** How long a key keeps that right after being revoked. */
+export const OVERRIDE_KEPT_US = 90 * DAY_US;
 
 /** A key that is or was on a user's device list. */
 export type DeviceRecord = {

@@ -13,7 +13,9 @@ export type Listed = { key: string; encryptionKey: Uint8Array; label: string };
  */
 export type DeviceList = { number: number; previous: string; devices: readonly Listed[]; codes: readonly Listed[] };
 
-export const [MAX_DEVICES, MAX_CODES, MAX_LABEL_BYTES] = [8, 2, 64];
+export const MAX_DEVICES = 8;
+export const MAX_CODES = 2;
+export const MAX_LABEL_BYTES = 64;
 export const NO_KEY = new Uint8Array(32);
 const SET_ENCRYPTION_KEY = 8;
 const SET_DEVICES = 11;

@@ -176,7 +176,9 @@ export class EncryptedRoom {
 
   async #follow(seal: EncryptionState | null): Promise<void> {
     if (!this.#isRead) {
-      [this.checked, this.keys] = [(await this.#keyring.checked()) ?? this.checked, await this.#keyring.keys()];
+      const checked = (await this.#keyring.checked()) ?? this.checked;
+      this.keys = await this.#keyring.keys();
+      this.checked = checked;
       this.#isRead = true;
       this.#pinFounder(this.checked);
       this.#verifyNames(this.checked.names ?? this.checked.seats.map(({ person, name }) => [person, name] as const));

@@ -34,7 +34,8 @@ export async function measure(file: File): Promise<Measurements> {
       // WebKit may know the size only after it has decoded a frame.
       const { videoWidth: width, videoHeight: height } = video;
       if (width > 0 && Math.max(width, height) <= MAX_STATED_SIDE) {
-        [found.width, found.height] = [video.width, video.height] = [width, height];
+        found.width = video.width = width;
+        found.height = video.height = height;
         found.preview = (isCanvasAccurate() ? await redrawn(video, true) : null)?.bytes ?? found.preview;
       }
     }

@@ -118,7 +118,8 @@ export class LinkOffer {
     this.isBusy = true;
     this.#attempt = null;
     this.errorText = await addDevice(this.#chat, { key: device, encryptionKey, label });
-    [this.isBusy, this.#attempt] = [false, this.errorText === '' ? null : attempt];
+    this.isBusy = false;
+    this.#attempt = this.errorText === '' ? null : attempt;
     if (this.errorText === '') {
       // The new device requests any room keys that do not reach it.
       void shareWith(this.#chat, device).then(async () => (await this.#chat.devices.notebook()).publishAll());

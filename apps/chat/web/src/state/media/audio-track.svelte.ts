@@ -38,7 +38,10 @@ export class AudioTrack {
     audio.addEventListener('timeupdate', () => audio.readyState > 0 && !audio.ended && (this.seconds = audio.currentTime));
     audio.addEventListener('play', () => (this.isPlaying = true));
     audio.addEventListener('pause', () => (this.isPlaying = false));
-    audio.addEventListener('error', () => ([this.isPlaying, this.#failedAt] = [false, this.seconds]));
+    audio.addEventListener('error', () => {
+      this.#failedAt = this.seconds;
+      this.isPlaying = false;
+    });
     audio.addEventListener('ended', () => (this.seconds = 0));
   }
 

@@ -86,7 +86,11 @@ export class Microphone {
         this.errorText = file === null ? CANNOT_RECORD : 'Nothing was recorded. Try again, and speak before you press Send.';
       }
     };
-    const recorder = new Recorder(stream, { onStart: () => ([startMs, levels] = [performance.now(), []]), onEnd });
+    const onStart = () => {
+      startMs = performance.now();
+      levels = [];
+    };
+    const recorder = new Recorder(stream, { onStart, onEnd });
     this.state = 'recording';
     this.#recorder = recorder;
     this.elapsedMs = 0;

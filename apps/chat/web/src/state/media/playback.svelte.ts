@@ -30,7 +30,8 @@ export class Playback {
   async play(element: HTMLMediaElement, seconds = 0): Promise<void> {
     takeAudioFocus(this);
     // The element's own controls and the keyboard's media keys can also start it.
-    [this.#element, element.onplay] = [element, () => this.#onPlay(element)];
+    this.#element = element;
+    element.onplay = () => this.#onPlay(element);
     // A file that has ended is loaded again, because Chromium cannot seek in Firefox's recordings.
     if (this.#url === null || this.failure !== null || element.ended) {
       this.failure = null;

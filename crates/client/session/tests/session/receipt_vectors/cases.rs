@@ -78,7 +78,10 @@ fn kinds(cases: &mut Cases) {
         ("refused without a word", KindPart::Refused, refused("", "")),
         ("refused in words beyond ASCII", KindPart::Refused, refused("ключ", "größer als 🜁")),
     ] {
-        cases.draft(about, true, |draft| (draft.result.kind, draft.result.answer) = (kind, answer));
+        cases.draft(about, true, |draft| {
+            draft.result.kind = kind;
+            draft.result.answer = answer;
+        });
     }
     cases.draft("held, and applied in a later block", true, |draft| draft.released = Some(chain(13, 2)));
     cases.draft("an ordered question", true, |draft| draft.operation.query = true);

@@ -33,7 +33,8 @@ impl Executor {
     /// H9: updates the committee that the application sees. The next committee applies as soon as
     /// the epoch's final block is executed, even if the epoch change proof arrives later.
     pub(super) fn update_members(&mut self) {
-        if let (Some((_, last)), Some(header)) = (self.committees.last(), &self.executed.header)
+        if let Some((_, last)) = self.committees.last()
+            && let Some(header) = &self.executed.header
             && header.body.epoch == last.epoch()
             && let Ok(next) = last.after(&header.body)
         {

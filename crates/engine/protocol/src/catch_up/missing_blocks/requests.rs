@@ -103,8 +103,8 @@ impl Replica {
             return;
         }
         self.ask(piece, missing);
-        if let (Some(need), Some(piece_fetch)) =
-            (self.catch_up.needs.get_mut(&id), self.catch_up.piece_fetches.get(&piece))
+        if let Some(need) = self.catch_up.needs.get_mut(&id)
+            && let Some(piece_fetch) = self.catch_up.piece_fetches.get(&piece)
         {
             need.due = piece_fetch.due;
         }

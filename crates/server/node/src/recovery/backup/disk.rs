@@ -30,7 +30,8 @@ pub fn shares_disk(home: &NodeDir, dir: &Path) -> bool {
 
 /// Fails if a new backup would be created below the empty mount point of an earlier backup's disk.
 pub(super) fn check_is_mounted(home: &NodeDir, dir: &Path) -> Result<(), BackupError> {
-    let (Some(path), Some(mounted)) = (existing_part(dir), mount_point(dir)) else { return Ok(()) };
+    let Some(path) = existing_part(dir) else { return Ok(()) };
+    let Some(mounted) = mount_point(dir) else { return Ok(()) };
     let is_unmounted = |known: &PathBuf| path.starts_with(known) && !mounted.starts_with(known);
     let unmounted = Record::of(home).mount_points.into_iter().find(is_unmounted);
     let Some(point) = unmounted.filter(|_| !is_backup(dir)) else { return Ok(()) };

@@ -121,7 +121,8 @@ pub(super) fn posted<T: DeserializeOwned>(home: &NodeDir, name: ReplicaFile) -> 
 /// Returns true if only the owner of the replica's keys can have written this file. On
 /// Windows, the file inherits the same access list as the keys.
 fn is_private(home: &NodeDir, file: &File) -> bool {
-    let (Ok(found), Ok(key)) = (file.metadata(), fs::metadata(home.link_key())) else { return false };
+    let Ok(found) = file.metadata() else { return false };
+    let Ok(key) = fs::metadata(home.link_key()) else { return false };
     os::owner(&found) == os::owner(&key) && os::mode(&found).is_none_or(|mode| mode & 0o022 == 0)
 }
 

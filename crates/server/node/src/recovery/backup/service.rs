@@ -114,7 +114,8 @@ impl Service {
     /// Fails if `dir` has the backup of an earlier cluster that never ran in this directory. This
     /// replica then inherited the setting from that backup, and may be only a trial run.
     fn check_is_not_inherited(&self, dir: &Path) -> Result<(), BackupError> {
-        let (Some(previous), handovers) = (Summary::of(dir), self.home.handovers()?) else { return Ok(()) };
+        let handovers = self.home.handovers()?;
+        let Some(previous) = Summary::of(dir) else { return Ok(()) };
         let mut earlier = handovers.iter().map(|handover| handover.record.committee.cluster_id());
         let retired =
             earlier.find(|id| id.to_hex() == previous.cluster).map(|id| retired_directory(&self.home, &id));

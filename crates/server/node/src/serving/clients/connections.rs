@@ -75,7 +75,9 @@ impl Connections {
     pub(super) fn send(&mut self, id: ConnectionId, message: ToClient) -> Option<ConnectionId> {
         let outgoing = self.by_id.get(&id)?;
         let message = self.lies.answer(message)?;
-        if let (Some(recorder), ToClient::Results { reply, .. }) = (&self.recorder, &message) {
+        if let Some(recorder) = &self.recorder
+            && let ToClient::Results { reply, .. } = &message
+        {
             recorder.answer(Clock::wall(), &reply.body);
         }
         if !outgoing.push(encode(&message), &self.waiting_bytes) {

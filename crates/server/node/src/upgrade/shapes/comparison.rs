@@ -51,7 +51,9 @@ impl<'a> Comparison<'a> {
             self.compare(path, old, inner);
         } else if let Some(inner) = wrapped(old_fields.as_ref(), new_fields.as_ref(), self.old_types) {
             self.compare(path, inner, new);
-        } else if let (Some(old), Some(new)) = (old_fields, new_fields) {
+        } else if let Some(old) = old_fields
+            && let Some(new) = new_fields
+        {
             self.members(path, "field", &old, &new);
         } else if plain(old) != plain(new) {
             self.problems.push(format!("`{path}` changed from {} to {}", label(old), label(new)));

@@ -247,7 +247,9 @@ fn interface_problems(old: &Record, new: &Record) -> Vec<String> {
     let mut logged = Comparison::new(&old.types, &new.types);
     let mut queried = Comparison::new(&old.types, &new.types);
     logged.compare("Command", &old.command, &new.command);
-    if let (Some(old), Some(new)) = (&old.interface, &new.interface) {
+    if let Some(old) = &old.interface
+        && let Some(new) = &new.interface
+    {
         logged.compare("Output", &old.output, &new.output);
         logged.compare("Error", &old.error, &new.error);
         // Clients of another version get an error, so they cannot misread anything.
