@@ -5,8 +5,10 @@ use axum::body::Bytes;
 use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request};
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
+use encoding_rs::Encoding;
 use outvote_node::ApiError;
 use outvote_types::PublicKey;
+use outvote_util::fs::text_file;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -79,8 +81,13 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Json<T> {
         let bytes = Bytes::from_request(request, state).await.map_err(|error| {
             ApiError::new(error.status(), "bad-body", error.body_text(), "a request may have at most 1 MiB")
         })?;
-        // Skip the byte order mark that some editors add to files.
-        let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
+        // A body that comes from a file may have a byte order mark. The JSON parser checks plain
+        // UTF-8 itself, so other bodies are not read twice.
+        let decoded = Encoding::for_bom(&bytes).map(|_| text_file::decode(&bytes)).transpose();
+        let decoded = decoded.map_err(|error| {
+            ApiError::bad_input(format!("the request body is not text: {error}"), "send it as UTF-8")
+        })?;
+        let text = decoded.as_ref().map_or(&bytes[..], String::as_bytes);
         serde_json::from_slice(text).map(Self).map_err(|error| {
             ApiError::bad_input(
                 format!("the request body has the wrong format: {error}"),

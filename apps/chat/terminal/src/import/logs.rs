@@ -37,7 +37,7 @@ pub(super) struct Reading {
     /// The name or id of the chat to import from the export of a whole Telegram account.
     #[arg(long, value_name = "NAME|ID")]
     chat: Option<String>,
-    /// The encoding of old logs, such as koi8-r. UTF-8, UTF-16 and Latin-1 are detected.
+    /// The encoding of files that are not UTF-8 and have no byte order mark, such as windows-1252.
     #[arg(long, value_name = "NAME")]
     encoding: Option<String>,
     /// The clock of IRC logs whose times have neither AM nor PM. It is usually detected.
@@ -145,7 +145,7 @@ fn first_future_time(messages: &[Message]) -> Option<LogTime> {
 /// Reads an IRC log, or the text that `chat history` prints.
 fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> {
     let day = options.date.or_else(|| LogDay::of_file_name(source.path.file_name()?.to_str()?));
-    let lines = LogLines::new(&source.bytes[..], &source.name, day);
+    let lines = LogLines::new(source.text()?.as_bytes(), &source.name, day);
     let mut lines = if options.clock == Some(Clock::Pm) { lines.beginning_after_noon() } else { lines };
     let mut parsed = Parsed::default();
     for item in lines.by_ref() {
@@ -162,15 +162,6 @@ fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> 
     parsed.has_twelve_hours = has_twelve_hours(&lines, options.clock);
     if parsed.has_twelve_hours {
         lines.twelve_hours().apply(&mut parsed.messages);
-    }
-    if let Some(line) = lines.first_guessed() {
-        let example = parsed.messages.iter().find(|message| message.line >= line);
-        note(&format!(
-            "{}: line {line} and maybe others are not UTF-8 and are read as Windows-1252: `{}`. If that looks \
-             wrong, pass the encoding, for example --encoding koi8-r",
-            lines.file(),
-            escape(example.map_or("", |message| &message.text))
-        ));
     }
     Ok(parsed)
 }

@@ -73,6 +73,19 @@ impl Source {
         }
         Ok(Self { path, name, format, bytes })
     }
+
+    /// Returns the contents as text, or an error that names the first line with invalid bytes.
+    pub(super) fn text(&self) -> Result<&str, CommandError> {
+        str::from_utf8(&self.bytes).map_err(|error| {
+            let before = String::from_utf8_lossy(&self.bytes[..error.valid_up_to()]);
+            let line = 1 + before.matches(['\n', '\r']).count() - before.matches("\r\n").count();
+            CommandError::usage(format!(
+                "{}, line {line}: the text is not valid UTF-8, so nothing was sent. Pass the file's \
+                 encoding, such as --encoding windows-1252 for Western Europe or --encoding koi8-r for Russian",
+                self.name
+            ))
+        })
+    }
 }
 
 /// The file that holds the messages of an exported folder.

@@ -1,6 +1,6 @@
 //! Decodes a log file's bytes into text, and strips formatting codes.
 
-use encoding_rs::{Encoding, WINDOWS_1252};
+use encoding_rs::Encoding;
 use encoding_rs_io::{DecodeReaderBytes, DecodeReaderBytesBuilder};
 use std::io::{BufReader, Read};
 
@@ -18,22 +18,6 @@ pub fn decoded<R: Read>(reader: R, encoding: Option<&str>) -> Result<Decoded<R>,
     let mut builder = DecodeReaderBytesBuilder::new();
     builder.encoding(encoding).bom_override(true).strip_bom(true).utf8_passthru(true);
     Ok(BufReader::new(builder.build(reader)))
-}
-
-/// Decodes a line as UTF-8, and any invalid bytes as Windows-1252 (a superset of Latin-1), since
-/// old logs mix both. The flag is true if the fallback was used.
-pub(super) fn text_of(bytes: &[u8]) -> (String, bool) {
-    let mut text = String::with_capacity(bytes.len());
-    let mut is_guess = false;
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(chunk.valid());
-        if !chunk.invalid().is_empty() {
-            text.push_str(&WINDOWS_1252.decode_without_bom_handling(chunk.invalid()).0);
-            is_guess = true;
-        }
-    }
-    // Concatenated files can have a byte order mark at the start of any line.
-    (text.trim_start_matches('\u{feff}').into(), is_guess)
 }
 
 /// Removes IRC and ANSI formatting codes, such as bold and colours, from the text.

@@ -1,7 +1,7 @@
 //! Reads the messages of an IRC log or a chat transcript, line by line.
 
 use super::days::Days;
-use super::decode::{text_of, without_formatting};
+use super::decode::without_formatting;
 use super::forms::{ParsedLine, UserMessage, classify_line, names_half_of_day};
 use super::transcript::{TranscriptMessage, is_note, read_heading};
 use super::twelve_hours::TwelveHours;
@@ -128,12 +128,11 @@ pub struct LogLines<R> {
     repeated_bytes: usize,
     ready: VecDeque<Result<Message, UnparsedLine>>,
     events: u64,
-    guessed: Option<u64>,
 }
 
 impl<R: BufRead> LogLines<R> {
-    /// Creates an iterator over `reader`. `file` is the name used in errors, and `day` is the date
-    /// of the first line unless the log itself gives one.
+    /// Creates an iterator over `reader`, which must yield UTF-8. `file` is the name used in errors,
+    /// and `day` is the date of the first line unless the log itself gives one.
     pub fn new(reader: R, file: impl Into<String>, day: Option<LogDay>) -> Self {
         let mut days = Days::default();
         days.begin(day);
@@ -152,7 +151,6 @@ impl<R: BufRead> LogLines<R> {
             repeated_bytes: 0,
             ready: VecDeque::new(),
             events: 0,
-            guessed: None,
         }
     }
 
@@ -183,13 +181,6 @@ impl<R: BufRead> LogLines<R> {
         self.events
     }
 
-    /// Returns the number of the first line so far that was not UTF-8 and was decoded as
-    /// Windows-1252.
-    #[must_use]
-    pub const fn first_guessed(&self) -> Option<u64> {
-        self.guessed
-    }
-
     /// Reads the next line without its line ending, or returns `None` at the end of the file. An
     /// overlong line is truncated just beyond the limit.
     fn take_line(&mut self) -> std::io::Result<Option<Vec<u8>>> {
@@ -217,12 +208,11 @@ impl<R: BufRead> LogLines<R> {
 
     /// Parses one line, and queues the resulting messages or errors in `ready`.
     fn read(&mut self, bytes: &[u8]) {
-        let (line, is_guess) = text_of(bytes);
+        // An overlong line may have been cut inside a character. In a log that was joined from
+        // several files, any line can start with a byte order mark.
+        let line = String::from_utf8_lossy(bytes).trim_start_matches('\u{feff}').to_owned();
         if bytes.len() > MAX_LINE_BYTES {
             return self.ready.push_back(Err(UnparsedLine::new(self.line, &line, ImportErrorKind::TooLong)));
-        }
-        if is_guess {
-            self.guessed.get_or_insert(self.line);
         }
         if let Some(day) = read_heading(&line) {
             self.end_entry();

@@ -172,24 +172,20 @@ fn a_log_parses_identically_in_any_encoding_and_with_any_line_ending() {
     };
     let windows: Vec<u8> =
         log.chars().map(|c| if c == '\u{20ac}' { 0x80 } else { u8::try_from(c).unwrap() }).collect();
-    let mixed = [&windows[..], "[10:02] <oak> \u{fc}ber\n".as_bytes()].concat();
-    let variants: [Vec<u8>; 6] = [
+    let variants: [Vec<u8>; 5] = [
         format!("\u{feff}{log}").into(),
         log.replace('\n', "\r\n").into(),
         log.replace('\n', "\r").into(),
         utf_16(u16::to_le_bytes),
         utf_16(u16::to_be_bytes),
-        windows,
     ];
     for variant in variants {
         assert_eq!(messages(&variant), messages(log.as_bytes()), "{variant:?}");
     }
-    assert_eq!(messages(&mixed)[2].text, "\u{fc}ber");
-    let mut lines = LogLines::new(&mixed[..], "log", None);
-    assert_eq!(lines.by_ref().count(), 3);
-    assert_eq!(lines.first_guessed(), Some(1));
 
     // What only its owner can tell: the name of the encoding.
+    let named = LogLines::new(decoded(&windows[..], Some("windows-1252")).unwrap(), "log", None);
+    assert_eq!(named.map(Result::unwrap).collect::<Vec<_>>(), messages(log.as_bytes()));
     let koi8: &[u8] = b"[10:00] <oak> \xd0\xd2\xc9\xd7\xc5\xd4";
     let read = LogLines::new(decoded(koi8, Some("koi8-r")).unwrap(), "log", None).next().unwrap().unwrap();
     assert_eq!(read.text, "\u{43f}\u{440}\u{438}\u{432}\u{435}\u{442}");

@@ -6,7 +6,7 @@ use outvote_chat_terminal::parsers::{DateOrder, Format, WhatsAppChat, WhatsAppEr
 
 fn read(export: &str) -> WhatsAppChat {
     assert_eq!(Format::detect("chat.txt", export.as_bytes()), Format::WhatsApp, "{export}");
-    WhatsAppChat::read(export.as_bytes(), "chat.txt", None, 1000).unwrap()
+    WhatsAppChat::read(export, "chat.txt", None, 1000).unwrap()
 }
 
 fn lines(chat: &WhatsAppChat) -> Vec<String> {
@@ -156,11 +156,11 @@ fn the_date_order_comes_from_the_whole_file_or_from_the_user() {
         &["25/12/20", "26/01/10"],
         &["14/04/26", "31/04/26"],
     ] {
-        let read = WhatsAppChat::read(export(dates).as_bytes(), "chat.txt", None, 1000);
+        let read = WhatsAppChat::read(&export(dates), "chat.txt", None, 1000);
         assert!(matches!(read, Err(WhatsAppError::AmbiguousDates { .. })), "{dates:?}");
     }
     let ambiguous = export(&["01/01/26", "01/02/26", "01/03/26"]);
-    let attempt = |order| WhatsAppChat::read(ambiguous.as_bytes(), "chat.txt", order, 1000);
+    let attempt = |order| WhatsAppChat::read(&ambiguous, "chat.txt", order, 1000);
     assert_eq!(
         attempt(None).unwrap_err(),
         WhatsAppError::AmbiguousDates { line: 2, date: "01/02/26".into() }

@@ -10,7 +10,7 @@ const FIRST: &str = "14.12.25, 20:01 - Rose: who comes?\n\
 
 /// Imports `first`, and returns the new messages of `later`.
 fn new_after(first: &str, later: &str) -> (Vec<String>, Differences) {
-    let read = |export: &str| WhatsAppChat::read(export.as_bytes(), "chat.txt", None, 100).unwrap().messages;
+    let read = |export: &str| WhatsAppChat::read(export, "chat.txt", None, 100).unwrap().messages;
     let mut room = Posted::default();
     for message in read(first) {
         room.add_imported(&message.nick, &message.text, message.time.as_wall().unwrap().0);

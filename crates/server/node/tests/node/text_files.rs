@@ -13,9 +13,8 @@ fn utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
 fn a_text_file_reads_the_same_in_every_encoding() {
     let marked = format!("\u{feff}{TEXT}");
     let windows = TEXT.replace('\n', "\r\n");
-    let mut forms =
-        vec![TEXT.as_bytes().to_vec(), marked.clone().into_bytes(), TEXT.replace('\n', "\r").into()];
-    for text in [TEXT, &marked, &windows, &format!("\u{feff}{windows}")] {
+    let mut forms: Vec<Vec<u8>> = vec![TEXT.into(), windows.clone().into(), TEXT.replace('\n', "\r").into()];
+    for text in [&marked, &format!("\u{feff}{windows}")] {
         forms.extend([
             text.as_bytes().to_vec(),
             utf16(text, u16::to_le_bytes),
@@ -23,18 +22,19 @@ fn a_text_file_reads_the_same_in_every_encoding() {
         ]);
     }
     for form in forms {
-        assert_eq!(decode(form.clone()).unwrap(), TEXT, "{form:?}");
+        assert_eq!(decode(&form).unwrap(), TEXT, "{form:?}");
     }
-    assert_eq!(decode(Vec::new()).unwrap(), "");
+    assert_eq!(decode(&[]).unwrap(), "");
 }
 
 #[test]
 fn invalid_text_is_reported_with_its_line() {
-    let line = |bytes: Vec<u8>| match decode(bytes) {
+    let line = |bytes: Vec<u8>| match decode(&bytes) {
         Err(TextFileError::NotText { line }) => line,
         other => panic!("{other:?}"),
     };
     assert_eq!(line(b"one\ntwo\nf\xfcr\n".to_vec()), 3, "Latin-1");
+    assert_eq!(line(utf16("one\n", u16::to_le_bytes)), 1, "UTF-16 without a byte order mark");
     assert_eq!(
         line([utf16("\u{feff}one\n", u16::to_le_bytes), vec![0x00, 0xd8]].concat()),
         2,

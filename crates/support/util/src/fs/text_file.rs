@@ -1,7 +1,8 @@
-//! Reads text files that an editor or mail program may have converted. Accepts byte order marks,
-//! UTF-16 and any system's line endings. All files that people edit or exchange are read through
-//! this module.
+//! Reads text files that an editor or mail program may have converted. Accepts UTF-8, UTF-16 with a
+//! byte order mark, and any system's line endings. All files that people edit or exchange are read
+//! through this module.
 
+use encoding_rs::UTF_8;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
@@ -9,8 +10,6 @@ use std::path::Path;
 /// The size limit for a text file in a replica directory. The largest committee, with all its
 /// addresses, needs a tenth of this.
 pub const TEXT_BYTES_MAX: u64 = 1 << 20;
-/// The byte order mark, which some editors put at the start of a file.
-const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// An error in reading a text file.
 #[derive(Debug, thiserror::Error)]
@@ -45,7 +44,7 @@ pub fn read(path: &Path, bytes_max: u64) -> Result<String, TextFileError> {
 /// # Errors
 /// See [`read`].
 pub fn read_open(file: File, bytes_max: u64) -> Result<String, TextFileError> {
-    decode(bounded(file, bytes_max)?)
+    decode(&bounded(file, bytes_max)?)
 }
 
 /// Reads a small text file that the program wrote itself, up to 1 MiB.
@@ -71,35 +70,28 @@ fn bounded(file: File, bytes_max: u64) -> Result<Vec<u8>, TextFileError> {
     if bytes.len() as u64 > bytes_max { Err(TextFileError::TooLong { bytes_max }) } else { Ok(bytes) }
 }
 
-/// Decodes UTF-8 or UTF-16 text. Removes any byte order mark and converts all line endings to line
-/// feeds.
+/// Decodes UTF-8, or the encoding that a byte order mark names. Removes that mark, and converts all
+/// line endings to line feeds.
 ///
 /// # Errors
 /// Fails if the bytes are not valid text.
-pub fn decode(bytes: Vec<u8>) -> Result<String, TextFileError> {
-    let text = match bytes[..] {
-        // Detect UTF-16 by its byte order mark or by a zero in the first two bytes. The UTF-8 files
-        // that we read never start with NUL characters.
-        [0xff, 0xfe, ..] | [1..=0xff, 0, ..] => utf16(&bytes, u16::from_le_bytes)?,
-        [0xfe, 0xff, ..] | [0, 1..=0xff, ..] => utf16(&bytes, u16::from_be_bytes)?,
-        _ => String::from_utf8(bytes).map_err(|error| {
-            let good = error.as_bytes().get(..error.utf8_error().valid_up_to()).unwrap_or_default();
-            not_text_after(&String::from_utf8_lossy(good))
-        })?,
-    };
-    let text = text.strip_prefix(BYTE_ORDER_MARK).map(str::to_owned).unwrap_or(text);
-    Ok(if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n") } else { text })
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, TextFileError> {
-    let (pairs, rest) = bytes.as_chunks();
-    let mut text = String::with_capacity(pairs.len());
-    for character in char::decode_utf16(pairs.iter().map(|pair| unit(*pair))) {
-        text.push(character.map_err(|_| not_text_after(&text))?);
+pub fn decode(bytes: &[u8]) -> Result<String, TextFileError> {
+    // UTF-16 without a mark can pass for UTF-8, and would then cause a puzzling syntax error.
+    if matches!(bytes, [1..=0xff, 0, ..] | [0, 1..=0xff, ..]) {
+        return Err(TextFileError::NotText { line: 1 });
     }
-    if rest.is_empty() { Ok(text) } else { Err(not_text_after(&text)) }
+    let (text, is_malformed) = decode_lossy(bytes);
+    if is_malformed {
+        let before = text.split(char::REPLACEMENT_CHARACTER).next().unwrap_or_default();
+        return Err(TextFileError::NotText { line: before.matches('\n').count() + 1 });
+    }
+    Ok(text)
 }
 
-fn not_text_after(good: &str) -> TextFileError {
-    TextFileError::NotText { line: good.matches('\n').count() + 1 }
+/// Like [`decode`], but replaces invalid bytes with U+FFFD. The flag is true if there were any.
+#[must_use]
+pub fn decode_lossy(bytes: &[u8]) -> (String, bool) {
+    let (text, _, is_malformed) = UTF_8.decode(bytes);
+    let text = if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n") } else { text.into() };
+    (text, is_malformed)
 }

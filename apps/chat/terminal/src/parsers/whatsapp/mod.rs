@@ -4,7 +4,6 @@ mod dates;
 pub(super) mod header;
 pub(super) mod markers;
 
-use super::decode::text_of;
 use super::lines::{ImportError, ImportErrorKind};
 use super::messenger::messenger_messages;
 use super::namesakes::tag_namesakes;
@@ -43,8 +42,6 @@ pub struct WhatsAppChat {
     pub namesakes: BTreeSet<String>,
     /// The order in which the dates were read.
     pub date_order: Option<DateOrder>,
-    /// Whether some of the file is not UTF-8 and was read as Windows-1252.
-    pub is_encoding_guessed: bool,
 }
 
 /// Why a WhatsApp export cannot be read.
@@ -80,17 +77,17 @@ impl WhatsAppChat {
     /// # Errors
     /// Fails if the date order is ambiguous, or if there are more than `messages_max` messages.
     pub fn read(
-        bytes: &[u8],
+        text: &str,
         file: &str,
         order: Option<DateOrder>,
         messages_max: usize,
     ) -> Result<Self, WhatsAppError> {
-        let (mut text, is_encoding_guessed) = text_of(bytes);
+        let mut text = text.trim_start_matches('\u{feff}').to_owned();
         let inner_lines = timestamps_inside_messages(&text);
         if text.contains('\r') {
             text = text.replace("\r\n", "\n").replace('\r', "\n");
         }
-        let mut chat = Self { is_encoding_guessed, ..Self::default() };
+        let mut chat = Self::default();
         let mut entries = chat.find_entries(&text, &inner_lines, messages_max)?;
         let has_brackets =
             entries.first().is_some_and(|entry| entry.header.layout.delimiter == Delimiter::Brackets);
