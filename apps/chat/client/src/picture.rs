@@ -3,14 +3,20 @@
 //! The pixels are not re-encoded. A JPEG, PNG or WebP keeps only the parts that are needed to draw
 //! it, including its orientation.
 
+use bytes::{Bytes, BytesMut};
+use img_parts::jpeg::{Jpeg, JpegSegment, markers};
+use img_parts::png::PngChunk;
+use img_parts::riff::RiffContent;
+use img_parts::webp::{CHUNK_EXIF, CHUNK_VP8X, WebP};
+
 /// The first bytes of a JPEG.
 pub const JPEG: &[u8] = b"\xff\xd8";
+const JPEG_END: &[u8] = b"\xff\xd9";
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 /// The prefix of Exif data in a JPEG, and sometimes in a WebP.
 const EXIF: &[u8] = b"Exif\0\0";
 /// The length of a JFIF segment's data before its thumbnail.
 const JFIF_HEADER_BYTES: usize = 12;
-const ORIENTATION: u16 = 0x0112;
 const UPRIGHT: u8 = 1;
 /// Exif orientations from this value upwards swap width and height.
 const FIRST_ROTATED: u8 = 5;
@@ -22,8 +28,7 @@ const PNG_KEPT: [&[u8]; 14] = [
     b"acTL", b"fcTL", b"fdAT",
 ];
 const WEBP_KEPT: [&[u8]; 7] = [b"VP8 ", b"VP8L", b"VP8X", b"ALPH", b"ANIM", b"ANMF", b"ICCP"];
-/// The offset of the flags in an extended WebP, and the flag bits that announce metadata.
-const WEBP_FLAGS_AT: usize = 20;
+/// The flags with which an extended WebP announces metadata.
 const WEBP_HAS_EXIF: u8 = 0x08;
 const WEBP_HAS_XMP: u8 = 0x04;
 
@@ -84,137 +89,140 @@ pub fn has_marker(bytes: &[u8], markers: &[&[u8]]) -> bool {
 }
 
 fn jpeg(bytes: &[u8]) -> Option<Stripped> {
-    let mut rest = bytes.strip_prefix(JPEG)?;
+    bytes.strip_prefix(JPEG)?.first().filter(|byte| **byte == markers::P)?;
+    // A file that is cut off can still be drawn in part, so it gets an end marker.
+    let mut rest = Bytes::from([bytes, JPEG_END].concat());
     let mut kept = JPEG.to_vec();
     let mut orientation = UPRIGHT;
     let mut embedded = None;
     loop {
-        let (marker, length) = match *rest {
-            // Drop everything after the end marker, where phones append more pictures and videos.
-            [0xff, 0xd9, ..] | [] => {
-                return Some((
-                    [&kept[..], b"\xff\xd9"].concat(),
-                    orientation,
-                    describe_appendix(rest).or(embedded),
-                ));
+        // img-parts stops at the header of a scan. It takes the rest for pixels, although more
+        // segments, pictures and videos can follow.
+        let mut pixels_at = None;
+        let mut read = JPEG.len();
+        for segment in Jpeg::from_bytes(rest.clone()).ok()?.segments() {
+            read += segment.len();
+            if segment.has_entropy() {
+                pixels_at = Some(rest.len() - (segment.len_with_entropy() - segment.len()));
             }
-            [0xff, 0xff, ..] => {
-                rest = &rest[1..];
-                continue;
+            if let Some(data) = kept_of_segment(segment, &mut orientation, &mut embedded) {
+                kept.extend_from_slice(
+                    &JpegSegment::new_with_contents(segment.marker(), data).encoder().bytes(),
+                );
             }
-            [0xff, marker, high, low, ..] => (marker, usize::from(u16::from_be_bytes([high, low]))),
-            _ => return None,
-        };
-        let (segment, behind) = rest.split_at_checked(2 + length)?;
-        let data = segment.get(4..)?;
-        rest = behind;
-        match marker {
-            0xe1 if data.starts_with(EXIF) && orientation == UPRIGHT => {
-                orientation = orientation_in(data).unwrap_or(UPRIGHT);
-                if let Some(notes) = exif_with_orientation(orientation) {
-                    let length = u16::try_from(2 + EXIF.len() + notes.len()).ok()?;
-                    kept.extend([&[0xff, marker], &length.to_be_bytes(), EXIF, &notes].concat());
-                }
-            }
-            // Keep only the application segments that define the colours.
-            0xe0 if data.starts_with(b"JFIF\0") => {
-                // The header ends with a thumbnail, whose width and height become zero.
-                if let Some(header) = data.get(..JFIF_HEADER_BYTES) {
-                    kept.extend([b"\xff\xe0\0\x10", header, &[0, 0]].concat());
-                }
-            }
-            0xe2 if data.starts_with(b"ICC_PROFILE\0") => kept.extend(segment),
-            0xee if data.starts_with(b"Adobe") => kept.extend(segment),
-            0xe1 if has_marker(data, &[b"GPano:", b"GDepth:", b"FLIR\0"]) => {
-                embedded = Some("panorama, depth or thermal data");
-            }
-            0xe0..=0xef | 0xfe => {}
-            // Pixel data follows the scan header, up to the next marker that is not a restart
-            // marker.
-            0xda => {
-                let is_marker = |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xd0..=0xd7 | 0xff);
-                let pixels;
-                (pixels, rest) = rest.split_at(rest.windows(2).position(is_marker).unwrap_or(rest.len()));
-                kept.extend([segment, pixels].concat());
-            }
-            _ => kept.extend(segment),
         }
+        let Some(pixels_at) = pixels_at else {
+            kept.extend(JPEG_END);
+            let appendix = rest.get(read..rest.len() - JPEG_END.len()).and_then(describe_appendix);
+            return Some((kept, orientation, appendix.or(embedded)));
+        };
+        // The pixels end at the next marker that is not a restart marker.
+        let is_marker = |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xd0..=0xd7 | 0xff);
+        let end = pixels_at + rest[pixels_at..].windows(2).position(is_marker)?;
+        kept.extend_from_slice(&rest[pixels_at..end]);
+        // Make the remainder look like a JPEG of its own. Its buffer is not shared, so this copies
+        // nothing.
+        rest = rest.slice(end - JPEG.len()..);
+        let mut remainder = BytesMut::from(rest);
+        remainder[..JPEG.len()].copy_from_slice(JPEG);
+        rest = remainder.freeze();
+    }
+}
+
+/// Returns the data that a JPEG segment keeps, or `None` if the whole segment is removed.
+fn kept_of_segment(
+    segment: &JpegSegment,
+    orientation: &mut u8,
+    embedded: &mut Option<&'static str>,
+) -> Option<Bytes> {
+    let data = segment.contents();
+    match segment.marker() {
+        markers::APP1 if data.starts_with(EXIF) && *orientation == UPRIGHT => {
+            *orientation = orientation_in(data).unwrap_or(UPRIGHT);
+            Some([EXIF, &exif_with_orientation(*orientation)?].concat().into())
+        }
+        // Keep only the application segments that define the colours. The JFIF header ends with a
+        // thumbnail, whose width and height become zero.
+        markers::APP0 if data.starts_with(b"JFIF\0") => {
+            Some([data.get(..JFIF_HEADER_BYTES)?, &[0, 0]].concat().into())
+        }
+        markers::APP2 if data.starts_with(b"ICC_PROFILE\0") => Some(data.clone()),
+        markers::APP14 if data.starts_with(b"Adobe") => Some(data.clone()),
+        markers::APP1 if has_marker(data, &[b"GPano:", b"GDepth:", b"FLIR\0"]) => {
+            *embedded = Some("panorama, depth or thermal data");
+            None
+        }
+        markers::APP0..=markers::APP15 | markers::COM => None,
+        _ => Some(data.clone()),
     }
 }
 
 fn png(bytes: &[u8]) -> Option<Stripped> {
-    let mut rest = bytes.strip_prefix(PNG)?;
+    let mut rest = Bytes::copy_from_slice(bytes.strip_prefix(PNG)?);
     let mut kept = PNG.to_vec();
     let mut orientation = UPRIGHT;
     let mut embedded = None;
     loop {
-        // A chunk consists of length, type, data and checksum.
-        let length = usize::try_from(u32::from_be_bytes(*rest.first_chunk()?)).ok()?;
-        let chunk;
-        (chunk, rest) = rest.split_at_checked(length.checked_add(12)?)?;
-        let kind = &chunk[4..8];
-        if kind == b"eXIf" {
-            orientation = orientation_in(&chunk[8..8 + length]).unwrap_or(UPRIGHT);
+        let chunk = next_png_chunk(&mut rest)?;
+        let kind = chunk.kind();
+        if &kind == b"eXIf" {
+            orientation = orientation_in(chunk.contents()).unwrap_or(UPRIGHT);
             if let Some(notes) = exif_with_orientation(orientation) {
-                let length = u32::try_from(notes.len()).ok()?;
-                let checked = [kind, &notes].concat();
-                kept.extend(
-                    [&length.to_be_bytes(), &checked[..], &crc32fast::hash(&checked).to_be_bytes()].concat(),
-                );
+                kept.extend(PngChunk::new(kind, notes.into()).encoder().bytes());
             }
-        } else if kind[0].is_ascii_uppercase() || PNG_KEPT.contains(&kind) {
-            kept.extend(chunk);
+        } else if kind[0].is_ascii_uppercase() || PNG_KEPT.contains(&&kind[..]) {
+            kept.extend_from_slice(&chunk.encoder().bytes());
         } else {
-            embedded = embedded.or_else(|| describe_chunk(kind, &chunk[8..8 + length]));
+            embedded = embedded.or_else(|| describe_chunk(&kind, chunk.contents()));
         }
-        if kind == b"IEND" {
-            return Some((kept, orientation, describe_appendix(rest).or(embedded)));
+        if &kind == b"IEND" {
+            return Some((kept, orientation, describe_appendix(&rest).or(embedded)));
         }
+    }
+}
+
+fn next_png_chunk(rest: &mut Bytes) -> Option<PngChunk> {
+    let start = rest.clone();
+    match PngChunk::from_bytes(rest) {
+        // Viewers draw a picture despite a wrong checksum, so it must lose its metadata too. The
+        // chunk consists of length, type, data and checksum.
+        Err(img_parts::Error::BadCRC) => {
+            let (kind, data) = start.get(4..start.len() - rest.len())?.split_first_chunk()?;
+            Some(PngChunk::new(*kind, start.slice_ref(data.split_last_chunk::<4>()?.0)))
+        }
+        chunk => chunk.ok(),
     }
 }
 
 fn webp(bytes: &[u8]) -> Option<Stripped> {
-    // A chunk consists of type, length, data, and a padding byte if the length is odd.
-    let length_of = |chunk: &[u8]| usize::try_from(u32::from_le_bytes(*chunk.get(4..)?.first_chunk()?)).ok();
-    let all = bytes.get(8..)?.get(..length_of(bytes)?).filter(|_| bytes.starts_with(b"RIFF"))?;
-    let mut rest = all.strip_prefix(b"WEBP")?;
-    let mut kept = bytes[..12].to_vec();
+    bytes.starts_with(b"RIFF").then_some(())?;
+    let mut webp = WebP::from_bytes(Bytes::copy_from_slice(bytes)).ok()?;
+    let appendix = bytes.get(usize::try_from(webp.len()).ok()?..).and_then(describe_appendix);
     let mut orientation = UPRIGHT;
-    while !rest.is_empty() {
-        let chunk;
-        (chunk, rest) =
-            rest.split_at_checked(length_of(rest)?.checked_next_multiple_of(2)?.checked_add(8)?)?;
-        if chunk.starts_with(b"EXIF") {
-            orientation = orientation_in(&chunk[8..]).unwrap_or(UPRIGHT);
-            if let Some(notes) = exif_with_orientation(orientation) {
-                kept.extend([b"EXIF", &u32::try_from(notes.len()).ok()?.to_le_bytes(), &notes[..]].concat());
-            }
-        } else if WEBP_KEPT.contains(&&chunk[..4]) {
-            kept.extend(chunk);
+    webp.chunks_mut().retain_mut(|chunk| {
+        if chunk.id() != CHUNK_EXIF {
+            return WEBP_KEPT.contains(&&chunk.id()[..]);
         }
+        orientation = chunk.content().data().and_then(|data| orientation_in(data)).unwrap_or(UPRIGHT);
+        let Some(notes) = exif_with_orientation(orientation) else { return false };
+        *chunk.content_mut() = RiffContent::Data(notes.into());
+        true
+    });
+    if let Some(header) = webp.chunks_mut().first_mut().filter(|chunk| chunk.id() == CHUNK_VP8X) {
+        let mut data = header.content().data()?.to_vec();
+        *data.first_mut()? &= !(WEBP_HAS_XMP | if orientation == UPRIGHT { WEBP_HAS_EXIF } else { 0 });
+        *header.content_mut() = RiffContent::Data(data.into());
     }
-    if kept.get(12..16) == Some(b"VP8X") {
-        *kept.get_mut(WEBP_FLAGS_AT)? &=
-            !(WEBP_HAS_XMP | if orientation == UPRIGHT { WEBP_HAS_EXIF } else { 0 });
-    }
-    let length = u32::try_from(kept.len() - 8).ok()?;
-    kept[4..8].copy_from_slice(&length.to_le_bytes());
-    Some((kept, orientation, describe_appendix(&bytes[8 + all.len()..])))
+    Some((webp.encoder().bytes().into(), orientation, appendix))
 }
 
-/// Reads the orientation, from 1 to 8, from Exif data in TIFF format.
+/// Reads the orientation, from 1 to 8, from Exif data whose other fields may be damaged.
 fn orientation_in(notes: &[u8]) -> Option<u8> {
     let notes = notes.strip_prefix(EXIF).unwrap_or(notes);
-    let number = |at: usize, length: usize| {
-        let bytes = notes.get(at..)?.get(..length)?.iter();
-        let add = |sum: usize, byte: &u8| sum << 8 | usize::from(*byte);
-        Some(if notes.starts_with(b"II") { bytes.rev().fold(0, add) } else { bytes.fold(0, add) })
-    };
-    // The directory has a count followed by 12-byte fields: tag, type, count and value.
-    let first = number(4, 4)?;
-    let mut fields = (0..number(first, 2)?).map(|field| first + 2 + 12 * field);
-    let at = fields.find(|at| number(*at, 2) == Some(ORIENTATION.into()))?;
-    u8::try_from(number(at + 8, 2)?).ok().filter(|orientation| (1..=8).contains(orientation))
+    let exif = exif::Reader::new().continue_on_error(true).read_raw(notes.into());
+    let exif = exif.or_else(|error| error.distill_partial_result(drop)).ok()?;
+    let orientation = exif.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?.value.get_uint(0)?;
+    u8::try_from(orientation).ok().filter(|orientation| (1..=8).contains(orientation))
 }
 
 /// Builds Exif data that contains only the orientation. Returns `None` for an upright picture,
@@ -222,7 +230,9 @@ fn orientation_in(notes: &[u8]) -> Option<u8> {
 fn exif_with_orientation(orientation: u8) -> Option<Vec<u8>> {
     // A big-endian TIFF with one directory at byte 8, which has a single SHORT field.
     let head: &[u8] = b"MM\0*\0\0\0\x08\0\x01";
-    let field = [&ORIENTATION.to_be_bytes()[..], &[0, 3, 0, 0, 0, 1, 0, orientation, 0, 0]].concat();
+    let field =
+        [&exif::Tag::Orientation.number().to_be_bytes()[..], &[0, 3, 0, 0, 0, 1, 0, orientation, 0, 0]]
+            .concat();
     (orientation != UPRIGHT).then(|| [head, &field, &[0; 4]].concat())
 }
 

@@ -2,6 +2,7 @@
 //! These tests start no processes.
 
 use outvote_chat::Attachment;
+use outvote_chat_client::picture::strip_metadata;
 use outvote_chat_terminal::{FileWarning, OutgoingFile};
 use std::fs;
 use std::io::{Read as _, Seek as _};
@@ -59,6 +60,33 @@ fn each_photo_format_loses_its_location_and_keeps_its_orientation() {
         let again = sent("again", &bytes);
         assert_eq!(again.bytes, bytes, "the remainder is a whole {ending}");
         assert_eq!(again.warning, None, "{ending}");
+    }
+}
+
+#[test]
+fn a_jpeg_loses_the_metadata_between_and_after_its_scans() {
+    let scan = &b"\xff\xda\0\x03s1\xff\x002\xff\xd03"[..];
+    let comment = b"\xff\xfe\0\x08Vienna";
+    let table = b"\xff\xc4\0\x03t";
+    let photo = [b"\xff\xd8", scan, comment, table, scan, b"\xff", comment, b"\xff\xd9ftyp Vienna"].concat();
+    let picture = strip_metadata(&photo).unwrap();
+    assert_eq!(picture.bytes, [b"\xff\xd8", scan, table, scan, b"\xff\xff\xd9"].concat());
+    assert_eq!(picture.appendix, Some("the video of a motion photo"));
+}
+
+#[test]
+fn a_damaged_picture_causes_no_panic_and_a_cut_one_keeps_no_location() {
+    for (ending, photo) in PHOTOS {
+        for at in 0..photo.len() {
+            if let Some(cut) = strip_metadata(&photo[..at]) {
+                assert!(!has(&cut.bytes, b"Vienna"), "{ending} cut at {at}");
+            }
+            for byte in [0, 0xff] {
+                let mut damaged = photo.to_vec();
+                damaged[at] = byte;
+                drop(strip_metadata(&damaged));
+            }
+        }
     }
 }
 
