@@ -17,6 +17,8 @@ use super::{InvitationState, MAX_FILE_BYTES, MAX_NAME_BYTES, MAX_TEXT_BYTES, Pol
 use outvote_sdk::protocol::WallTime;
 use outvote_sdk::{Answer, PublicKey};
 use std::fmt;
+use std::time::Duration;
+use time::OffsetDateTime;
 
 /// The reason why an operation or query was rejected. It has a stable error code, and a message
 /// that says what failed and how to fix it.
@@ -243,31 +245,46 @@ const fn microseconds(time: WallTime) -> u64 {
     time.0
 }
 
-/// Formats a time as a UTC date. It uses no library, because all replicas must produce identical
-/// text.
+/// Formats a time as a UTC date. The text is hashed into the results, so it must never change.
 struct Date(WallTime);
 
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let minutes = self.0.0 / 60_000_000;
-        let days = minutes / 1440;
-        let of_day = minutes % 1440;
-        // Howard Hinnant's `civil_from_days` algorithm, in which the year starts in March.
-        let days = days + 719_468;
-        let era = days / 146_097;
-        let of_era = days % 146_097;
-        let year = (of_era - of_era / 1_460 + of_era / 36_524 - of_era / 146_096) / 365;
-        let of_year = of_era - (365 * year + year / 4 - year / 100);
-        let month = (5 * of_year + 2) / 153;
-        let of_month = of_year - (153 * month + 2) / 5 + 1;
-        let (year, month) = if month < 10 { (year, month + 3) } else { (year + 1, month - 9) };
-        let year = era * 400 + year;
-        write!(f, "{year}-{month:02}-{of_month:02} {:02}:{:02} UTC", of_day / 60, of_day % 60)
+        // `time` ends with the year 9999, but the calendar repeats every 400 years.
+        const CYCLE_US: u64 = 146_097 * 86_400 * 1_000_000;
+        let time = OffsetDateTime::UNIX_EPOCH + Duration::from_micros(self.0.0 % CYCLE_US);
+        let year = u64::from(time.year().unsigned_abs()) + 400 * (self.0.0 / CYCLE_US);
+        let month = u8::from(time.month());
+        write!(f, "{year}-{month:02}-{:02} {:02}:{:02} UTC", time.day(), time.hour(), time.minute())
     }
 }
 
 impl From<&Refusal> for Answer {
     fn from(refusal: &Refusal) -> Self {
         Self::refused(refusal.code(), &refusal.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Date, WallTime};
+
+    /// The expected texts are those of the earlier releases.
+    #[test]
+    fn the_date_in_a_refusal_never_changes() {
+        for (time_us, text) in [
+            (0, "1970-01-01 00:00 UTC"),
+            (951_868_799_999_999, "2000-02-29 23:59 UTC"),
+            (4_107_542_399_999_999, "2100-02-28 23:59 UTC"),
+            (4_107_542_400_000_000, "2100-03-01 00:00 UTC"),
+            (12_622_780_799_999_999, "2369-12-31 23:59 UTC"),
+            (12_622_780_800_000_000, "2370-01-01 00:00 UTC"),
+            (253_402_300_799_999_999, "9999-12-31 23:59 UTC"),
+            (253_402_300_800_000_000, "10000-01-01 00:00 UTC"),
+            (9_223_372_036_854_775_808, "294247-01-10 04:00 UTC"),
+            (u64::MAX, "586524-01-19 08:01 UTC"),
+        ] {
+            assert_eq!(Date(WallTime(time_us)).to_string(), text);
+        }
     }
 }
