@@ -2,6 +2,7 @@
 
 use outvote_client::CommitteeFile;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use url::Url;
 
 const EXPECTED_FORMAT: &str = "the address must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";
 
@@ -35,9 +36,15 @@ impl PublicAddress {
 
     /// Parses a web app's address: `HOST:PORT`, or `https://HOST`, whose port defaults to 443.
     pub fn parse_web(text: &str) -> Result<Self, String> {
-        let Some(host) = text.strip_prefix("https://") else { return Self::parse(text) };
-        let host = host.trim_end_matches('/');
-        Self::parse(host).or_else(|_| Self::parse(&format!("{host}:443"))).map_err(|_| {
+        if !text.contains("://") {
+            return Self::parse(text);
+        }
+        let address = |url: Url| {
+            let is_origin = url.as_str() == format!("{}/", url.origin().ascii_serialization());
+            let address = format!("{}:{}", url.host_str()?, url.port_or_known_default()?);
+            Self::parse(&address).ok().filter(|_| url.scheme() == "https" && is_origin)
+        };
+        Url::parse(text).ok().and_then(address).ok_or_else(|| {
             "the URL must be https://HOST or https://HOST:PORT without a path, such as https://app.example.org"
                 .into()
         })

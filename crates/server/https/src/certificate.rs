@@ -22,6 +22,8 @@ const DAMAGED: &str = "its first certificate is damaged or is not an X.509 versi
 pub(crate) struct Certificate {
     pub(crate) key: Arc<CertifiedKey>,
     pub(crate) fields: Fields,
+    /// The host that the certificate must serve.
+    pub(crate) name: ServerName<'static>,
     path: PathBuf,
 }
 
@@ -42,14 +44,15 @@ impl Certificate {
         let leaf = key.cert.first().cloned().unwrap_or_else(|| Vec::new().into());
         let Some(fields) = Fields::parse(&leaf) else { return Err(Error::file(path, DAMAGED)) };
         let Ok(parsed) = ParsedCertificate::try_from(&leaf) else { return Err(Error::file(path, DAMAGED)) };
-        if !ServerName::try_from(host.name()).is_ok_and(|name| verify_server_name(&parsed, &name).is_ok()) {
+        let name = ServerName::try_from(host.name().to_owned()).ok();
+        let Some(name) = name.filter(|name| verify_server_name(&parsed, name).is_ok()) else {
             return Err(Error::WrongHost {
                 path: path.into(),
                 host: host.name().into(),
                 names: fields.names,
             });
-        }
-        Ok(Self { key: Arc::new(key), fields, path: path.into() })
+        };
+        Ok(Self { key: Arc::new(key), fields, name, path: path.into() })
     }
 
     /// Fails if `now` is outside the validity period.
@@ -70,7 +73,8 @@ fn pair(
     key_path: &Path,
     key: &[u8],
 ) -> Result<CertifiedKey, Error> {
-    let key = PrivateKeyDer::from_pem_slice(&pem::normalised(key)).map_err(|_| {
+    let key = pem::text(key).map_err(|error| Error::file(key_path, error.to_string()))?;
+    let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(|_| {
         let reason = "it contains no unencrypted private key in PEM format (BEGIN PRIVATE KEY). To decrypt or \
                       convert a key, run `openssl pkey -in OLD -out key.pem`";
         Error::file(key_path, reason)
@@ -96,11 +100,11 @@ fn pair(
 
 /// Parses at least one PEM certificate.
 pub(crate) fn parse_chain(path: &Path, bytes: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
-    let text = pem::normalised(bytes);
-    let reason = match CertificateDer::pem_slice_iter(&text).collect::<Result<Vec<_>, _>>() {
+    let text = pem::text(bytes).map_err(|error| Error::file(path, error.to_string()))?;
+    let reason = match CertificateDer::pem_slice_iter(text.as_bytes()).collect::<Result<Vec<_>, _>>() {
         Ok(chain) if !chain.is_empty() => return Ok(chain),
         Err(_) => "one of its PEM sections is cut off or damaged. Copy the whole file again",
-        Ok(_) if text.starts_with(b"-----BEGIN PKCS7") => {
+        Ok(_) if text.contains("-----BEGIN PKCS7") => {
             "it is a PKCS #7 bundle. Convert it with `openssl pkcs7 -print_certs -in OLD -out fullchain.pem`"
         }
         // Every DER file starts with the tag of a sequence, followed by a long length.

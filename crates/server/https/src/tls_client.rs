@@ -7,6 +7,7 @@ use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::pki_types::ServerName;
 use rustls::version::{TLS12, TLS13};
 use rustls::{ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier};
+use rustls_platform_verifier::BuilderVerifierExt as _;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -25,22 +26,21 @@ pub(crate) fn builder() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Er
 /// # Errors
 /// Fails if there are no usable certificates.
 pub fn trusting(root: Option<&Path>) -> Result<Arc<ClientConfig>, Error> {
+    let Some(path) = root else {
+        let builder = builder()?.with_platform_verifier().map_err(|error| {
+            Error::Tls(format!(
+                "this system has no root certificates ({error}). Install the package ca-certificates, or \
+                 name a PEM file with --acme-root or SSL_CERT_FILE"
+            ))
+        })?;
+        return Ok(Arc::new(builder.with_no_client_auth()));
+    };
     let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(match root {
-        Some(path) => certificate::parse_chain(path, &certificate::read(path)?)?,
-        None => rustls_native_certs::load_native_certs().certs,
-    });
-    match root {
-        _ if !roots.is_empty() => {
-            Ok(Arc::new(builder()?.with_root_certificates(roots).with_no_client_auth()))
-        }
-        Some(path) => Err(Error::file(path, "its certificates are damaged. Replace the file")),
-        None => Err(Error::Tls(
-            "this system has no root certificates. Install the package ca-certificates, or name a PEM file \
-             with --acme-root or SSL_CERT_FILE"
-                .into(),
-        )),
+    roots.add_parsable_certificates(certificate::parse_chain(path, &certificate::read(path)?)?);
+    if roots.is_empty() {
+        return Err(Error::file(path, "its certificates are damaged. Replace the file"));
     }
+    Ok(Arc::new(builder()?.with_root_certificates(roots).with_no_client_auth()))
 }
 
 /// Performs the handshake with the server `host`, which is a DNS name or an IP address.

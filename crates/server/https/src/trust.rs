@@ -2,16 +2,16 @@
 
 use crate::certificate::Certificate;
 use crate::diagnosis::Check;
-use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::CertificateError;
+use rustls::client::danger::ServerCertVerifier as _;
 use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::pki_types::UnixTime;
-use rustls::server::ParsedCertificate;
-use rustls::{CertificateError, RootCertStore};
+use rustls_platform_verifier::Verifier;
 
 const INCOMPLETE: &str = "use the file with the whole chain, which is often called fullchain.pem, or append the \
     authority's intermediate certificates. A self-signed certificate, or one from a private or staging \
-    authority, works only on devices that trust its root. To check such a chain, name the root's file in \
-    SSL_CERT_FILE";
+    authority, works only on devices that trust its root. To check such a chain, add the root to this \
+    system's certificates, or on Linux name its file in SSL_CERT_FILE";
 const OUTDATED: &str = "download the current chain from the authority. The server's own certificate must be \
     issued for TLS servers, and must not be an authority's or a self-signed certificate";
 
@@ -23,13 +23,11 @@ pub(crate) fn check(certificate: &Certificate) -> Check {
         message: message.into(),
         fix: fix.into(),
     };
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if roots.is_empty() {
+    let Ok(verifier) = Verifier::new(default_provider().into()) else {
         let fix = "install the package ca-certificates, or name a PEM file in SSL_CERT_FILE";
         return result(true, "not checked, because this system has no root certificates", fix);
-    }
-    match verify(certificate, &roots) {
+    };
+    match verify(certificate, &verifier) {
         Ok(()) => result(true, "it leads to a root certificate that this system trusts", ""),
         Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)) => result(
             false,
@@ -41,10 +39,8 @@ pub(crate) fn check(certificate: &Certificate) -> Check {
     }
 }
 
-fn verify(certificate: &Certificate, roots: &RootCertStore) -> Result<(), rustls::Error> {
+fn verify(certificate: &Certificate, verifier: &Verifier) -> Result<(), rustls::Error> {
     let (own, intermediates) =
         certificate.key.cert.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
-    let algorithms = default_provider().signature_verification_algorithms.all;
-    let own = ParsedCertificate::try_from(own)?;
-    verify_server_cert_signed_by_trust_anchor(&own, roots, intermediates, UnixTime::now(), algorithms)
+    verifier.verify_server_cert(own, intermediates, &certificate.name, &[], UnixTime::now()).map(drop)
 }

@@ -63,7 +63,8 @@ impl Settings {
         let unusable =
             |reason: &dyn ToString| OverlayError::Roots { path: path.into(), why: reason.to_string() };
         let pem = text_file::read_bytes(path, ROOTS_BYTES_MAX).map_err(|error| unusable(&error))?;
-        let roots: Vec<_> = CertificateDer::pem_slice_iter(&outvote_transport::pem::normalised(&pem))
+        let pem = outvote_transport::pem::text(&pem).map_err(|error| unusable(&error))?;
+        let roots: Vec<_> = CertificateDer::pem_slice_iter(pem.as_bytes())
             .collect::<Result<_, _>>()
             .map_err(|error| unusable(&error))?;
         let (valid, _) = RootCertStore::empty().add_parsable_certificates(roots.iter().cloned());

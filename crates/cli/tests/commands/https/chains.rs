@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 #[test]
-fn pem_files_are_read_however_they_were_saved() {
+fn pem_files_are_read_as_editors_save_them_and_no_section_is_skipped() {
     let stage = Stage::new(PROGRAM);
     let authority = Authority::new();
     let der = authority.issue(&stage.path("own"), "chat.test", 2999);
@@ -33,11 +33,6 @@ fn pem_files_are_read_however_they_were_saved() {
         ("byte order marks", format!("\u{feff}{own}\u{feff}{issuer}\u{feff}{key}").into_bytes()),
         ("UTF-16", utf16),
         ("CRLF", all.replace('\n', "\r\n").into()),
-        ("joined without a final newline", [own.trim(), issuer.trim(), key.trim()].concat().into()),
-        ("indented", all.replace('\n', " \n  ").into()),
-        ("quoted", all.replace('\n', "\n> ").into()),
-        ("on one line", all.replace('\n', " ").into()),
-        ("escaped", format!("{all:?}").into()),
         ("a Latin-1 comment", [b"friendlyName: M\xfcller\n", all.as_bytes()].concat()),
         ("reversed", format!("{key}{issuer}{own}").into()),
     ] {
@@ -48,12 +43,18 @@ fn pem_files_are_read_however_they_were_saved() {
         (format!("{key}{issuer}").into(), "does not match"),
         (own.replace("CERTIFICATE", "PKCS7").into(), "openssl pkcs7"),
         (der, "binary file"),
+        ([own.trim(), issuer.trim(), key.trim()].concat().into(), "before -----BEGIN"),
+        (all.replace('\n', " \n  ").into(), "before -----BEGIN"),
+        (format!("> {all}").into(), "line 1 has text"),
+        (all.replace('\n', " ").into(), "line 1 has text"),
+        (format!("{all:?}").into(), "line 1 has text"),
     ] {
         assert_mentions(&check(&bytes).unwrap_err(), &[reason]);
     }
 }
 
-/// Runs `doctor` on a system that trusts only `root`, and returns its text.
+/// Runs `doctor` on a system that trusts only `root`, and returns its text. Only Linux takes its
+/// roots from `SSL_CERT_FILE`.
 fn doctor(site: &Site, root: &Authority) -> String {
     fs::write(site.stage.path("root.pem"), root.root()).unwrap();
     let mut command = site.stage.command(&["doctor", "--home", HOME]);
@@ -72,7 +73,8 @@ fn until_doctor_says(site: &Site, root: &Authority, parts: &[&str]) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[cfg_attr(target_os = "linux", ignore = "slow")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs a host with Linux")]
 fn a_missing_intermediate_certificate_fails_the_doctor() {
     let site = Site::new(1);
     let root = Authority::new();
@@ -95,6 +97,7 @@ fn a_missing_intermediate_certificate_fails_the_doctor() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs a host with Linux")]
 fn a_proxy_that_does_not_forward_fails_the_doctor() {
     let site = Site::new(1);
     let root = Authority::new();

@@ -106,13 +106,11 @@ async fn from_web_app(url: &str) -> Result<Directory, String> {
     Ok(Directory::new(None, lineage, text, keys.zip(member_info)))
 }
 
-/// Returns a URL's host, and its port if it has one.
-pub(super) fn split_host_and_port(url: &str) -> Option<(&str, Option<u16>)> {
-    let (_, rest) = url.split_once("://")?;
-    let authority = rest.split('/').next()?;
-    let with_port = authority.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
-    let (host, port) = with_port.map_or((authority, None), |(host, port)| (host, Some(port)));
-    is_plain_address(&format!("{host}:0")).then_some((host, port))
+/// Returns a URL's host, and its port unless that is the default of its scheme.
+pub(super) fn split_host_and_port(url: &str) -> Option<(String, Option<u16>)> {
+    let url = url::Url::parse(url).ok()?;
+    let host = url.host_str()?;
+    is_plain_address(&format!("{host}:0")).then(|| (host.into(), url.port()))
 }
 
 impl Directory {

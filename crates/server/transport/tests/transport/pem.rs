@@ -1,6 +1,8 @@
-//! Tests the repair of PEM files.
+//! Tests which sections of a PEM file are read.
 
-use outvote_transport::pem::normalised;
+use outvote_transport::pem;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
 
 #[test]
 fn a_section_that_was_commented_out_is_ignored() {
@@ -10,6 +12,8 @@ fn a_section_that_was_commented_out_is_ignored() {
         "#-----BEGIN CERTIFICATE-----\r\nAAAA\r\n#-----END CERTIFICATE-----\r\n",
         "# Paste everything from -----BEGIN CERTIFICATE----- onwards.\n",
     ] {
-        assert_eq!(normalised(format!("{old}{current}").as_bytes()), current.as_bytes(), "{old}");
+        let text = pem::text(format!("{old}{current}").as_bytes()).unwrap();
+        let read: Vec<_> = CertificateDer::pem_slice_iter(text.as_bytes()).map(Result::unwrap).collect();
+        assert_eq!(read, [CertificateDer::from(vec![0x04, 0x10, 0x41])], "{old}");
     }
 }
