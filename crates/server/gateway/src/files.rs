@@ -2,23 +2,40 @@
 
 use crate::answers::with_slot;
 use crate::error::{stopping, wrong_method};
-use crate::file_headers::{CODINGS, is_accepted, is_known, items, with_charset};
+use crate::file_headers::{CODINGS, is_accepted, items, with_charset};
 use axum::Extension;
-use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
+use axum::body::{Body, to_bytes};
+use axum::http::{HeaderMap, Method, Request, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
+use mime_guess::Mime;
 use outvote_node::{ApiError, AppRoutes, PagePolicy, TrailingSlash};
-use outvote_types::Digest;
 use outvote_util::os::is_plain_name;
 use percent_encoding::percent_decode_str;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 use tokio::sync::Semaphore;
+use tower_http::services::ServeFile;
 
-/// A file is read whole, so these two limits bound the memory that reading takes (B1).
-const FILE_BYTES_MAX: u64 = 8 << 20;
+/// A response is read whole, so that a slow client keeps no file open. These two limits bound the
+/// memory that reading takes (B1).
+const FILE_BYTES_MAX: usize = 8 << 20;
 const READS_MAX: usize = 4;
 const INDEX: &str = "index.html";
+
+/// The answer to a path that has passed the checks.
+enum Choice {
+    Redirect(String),
+    File(PublicFile),
+}
+
+/// A file that may be served.
+struct PublicFile {
+    path: PathBuf,
+    media_type: Mime,
+    /// The content encoding, if the file is a compressed copy of the requested one.
+    coding: Option<&'static str>,
+}
 
 /// Serves the files below `root`, which must be canonical, for every path that has no route.
 pub fn static_files(root: PathBuf, policy: PagePolicy) -> AppRoutes {
@@ -31,9 +48,17 @@ pub fn static_files(root: PathBuf, policy: PagePolicy) -> AppRoutes {
             return Err(if uri.path().starts_with("/api/") { not_found() } else { wrong_method().await });
         }
         let reading = async move {
-            tokio::task::spawn_blocking(move || read(&root, &uri, slash.is_some(), &headers)).await
+            let choosing = move || Ok((choose(&root, &uri, slash.is_some(), &headers)?, headers));
+            let chosen: Result<_, ApiError> =
+                tokio::task::spawn_blocking(choosing).await.map_err(|_| stopping())?;
+            match chosen? {
+                (Choice::Redirect(target), _) => {
+                    Ok((StatusCode::SEE_OTHER, [(header::LOCATION, target)]).into_response())
+                }
+                (Choice::File(file), headers) => read(file, method, headers).await,
+            }
         };
-        let response = with_slot(&places, async { reading.await.map_err(|_| stopping())? }).await?;
+        let response = with_slot(&places, reading).await?;
         Ok((Extension(policy), response))
     };
     AppRoutes::new().map(|router| router.fallback(serve))
@@ -71,7 +96,9 @@ fn compressed_copy(root: &Path, file: &Path, headers: &HeaderMap) -> Option<(&'s
     })
 }
 
-fn read(root: &Path, uri: &Uri, has_slash: bool, headers: &HeaderMap) -> Result<Response, ApiError> {
+/// Decides which file a request gets. tower-http's `ServeDir` would also serve hidden files, links
+/// that leave the directory, and outdated compressed copies.
+fn choose(root: &Path, uri: &Uri, has_slash: bool, headers: &HeaderMap) -> Result<Choice, ApiError> {
     let path = percent_decode_str(uri.path()).decode_utf8().map_err(|_| not_found())?;
     // Check the names before the file system sees them. On Windows, merely resolving a path with
     // backslashes can connect to another host.
@@ -86,30 +113,36 @@ fn read(root: &Path, uri: &Uri, has_slash: bool, headers: &HeaderMap) -> Result<
         // serve the files under a path prefix.
         let name = uri.path().rsplit('/').next().unwrap_or_default();
         let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
-        return Ok((StatusCode::SEE_OTHER, [(header::LOCATION, format!("./{name}/{query}"))]).into_response());
+        return Ok(Choice::Redirect(format!("./{name}/{query}")));
     }
     let original = locate(root, path, headers).ok_or_else(not_found)?;
     let kind = with_charset(mime_guess::from_path(&original).first_or_octet_stream().as_ref());
     let (coding, copy) = compressed_copy(root, &original, headers).unzip();
     let file = copy.unwrap_or(original);
-    if file.metadata().is_ok_and(|metadata| metadata.len() > FILE_BYTES_MAX) {
+    if file.metadata().is_ok_and(|metadata| metadata.len() > FILE_BYTES_MAX as u64) {
         let message = "this file exceeds 8 MiB";
         let hint = "split it, or serve it from another web server";
         return Err(ApiError::new(StatusCode::FORBIDDEN, "file-too-large", message, hint));
     }
-    let bytes = std::fs::read(&file).map_err(|_| not_found())?;
-    // Unlike a modification time, a digest is the same on every replica and changes with each edit.
-    let tag = format!("\"{}\"", Digest::of(&bytes).to_hex());
-    let caching = [
-        (header::ETAG, tag.as_str()),
-        (header::CACHE_CONTROL, "no-cache"),
-        (header::VARY, "accept-encoding"),
-    ];
-    if is_known(headers, &tag) {
-        return Ok((StatusCode::NOT_MODIFIED, caching, ()).into_response());
+    Ok(Choice::File(PublicFile { path: file, media_type: kind.parse().map_err(|_| not_found())?, coding }))
+}
+
+/// Reads a file, or the part of it that the request's range and conditions select.
+async fn read(file: PublicFile, method: Method, mut headers: HeaderMap) -> Result<Response, ApiError> {
+    // `ServeFile` ignores `If-Range`, and so could continue a download with a changed file.
+    if headers.contains_key(header::IF_RANGE) {
+        headers.remove(header::RANGE);
     }
+    let mut request = Request::new(());
+    *request.method_mut() = method;
+    *request.headers_mut() = headers;
+    let mut service = ServeFile::new_with_mime(file.path, &file.media_type).ignore_multi_range_requests(true);
+    let (head, body) = service.try_call(request).await.map_err(|_| not_found())?.into_parts();
+    let bytes = to_bytes(Body::new(body), FILE_BYTES_MAX).await.map_err(|_| not_found())?;
+    let coding = file.coding.filter(|_| head.status.is_success());
     let coding = coding.map(|coding| [(header::CONTENT_ENCODING, coding)]);
-    Ok((caching, [(header::CONTENT_TYPE, kind)], coding, bytes).into_response())
+    let caching = [(header::CACHE_CONTROL, "no-cache"), (header::VARY, "accept-encoding")];
+    Ok((caching, coding, Response::from_parts(head, Body::from(bytes))).into_response())
 }
 
 fn not_found() -> ApiError {
