@@ -4,7 +4,7 @@
 //! of them through a window, and is terminated as soon as it has handled the message.
 
 /// Waits until the user's session ends, which only Windows announces in this way. Windows then
-/// waits for this process to exit.
+/// gives this process five seconds to exit.
 pub(crate) async fn session_end() {
     #[cfg(windows)]
     match window::listen().await {
@@ -27,8 +27,9 @@ mod window {
     const STYLE: u32 = 0x8000_0000 | 0x0800_0000;
     /// `WS_EX_TOOLWINDOW` and `WS_EX_NOACTIVATE`: it is not in the taskbar, and leaves the focus.
     const EXTENDED_STYLE: u32 = 0x80 | 0x0800_0000;
-    /// How long the end of the session is held up if the process does not exit.
-    const STOP_TIMEOUT: Duration = Duration::from_secs(60);
+    /// How long the end of the session is held up if the process does not exit. After five seconds,
+    /// Windows treats a program as hung, and ends it or interrupts the shutdown to ask the user.
+    const STOP_TIMEOUT: Duration = Duration::from_millis(4800);
 
     /// Opens a window without any area on its own thread, and waits for the session to end.
     pub(super) async fn listen() -> io::Result<()> {
