@@ -306,7 +306,7 @@ async fn needed_metrics(id: usize, address: &str) -> Result<String, ClusterError
     let until = Instant::now() + HEALTHY_TIMEOUT;
     loop {
         match tokio::time::timeout(NEEDED_REPORT_TIMEOUT, get(address, "/metrics")).await {
-            Ok(Ok(metrics)) if metrics.contains("# EOF") => return Ok(metrics),
+            Ok(Ok(metrics)) if metrics.contains("# TYPE") && metrics.ends_with('\n') => return Ok(metrics),
             _ if Instant::now() > until => {
                 return Err(ClusterError::Unhealthy(format!("has replica {id}, which serves no metrics")));
             }

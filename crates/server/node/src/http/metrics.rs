@@ -4,10 +4,10 @@
 use crate::process::{DiskLevel, DiskStatus, ReplicaStatus, Status};
 use crate::serving::NodeHandle;
 use axum::extract::State;
-use axum::http::{HeaderMap, header};
+use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use outvote_types::Quorum;
-use prometheus_client::encoding::text::encode;
+use prometheus_client::encoding::prometheus_text::{CONTENT_TYPE, encode};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -15,12 +15,12 @@ use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
 use std::sync::atomic::AtomicU64;
 
-/// The media type of the OpenMetrics text format.
-pub(crate) const MEDIA_TYPE: &str = "application/openmetrics-text";
+/// The media type of the Prometheus text format, without its parameters.
+pub(crate) const MEDIA_TYPE: &str = "text/plain";
 
 /// Builds the metrics from the latest status report, so that the web app, the command-line client
 /// and dashboards share one source.
-pub(crate) async fn metrics(State(handle): State<NodeHandle>, headers: HeaderMap) -> Response {
+pub(crate) async fn metrics(State(handle): State<NodeHandle>) -> Response {
     let report = handle.report();
     let mut registry = Registry::with_prefix("outvote");
     register_cluster_metrics(&mut registry, &report, handle.committee().committee.quorum().ok());
@@ -37,13 +37,7 @@ pub(crate) async fn metrics(State(handle): State<NodeHandle>, headers: HeaderMap
     }
     let mut text = String::new();
     match encode(&mut text, &registry) {
-        Ok(()) => {
-            // Send plain text to browsers, which would otherwise download the response as a file.
-            let accepted = headers.get(header::ACCEPT).and_then(|accepted| accepted.to_str().ok());
-            let is_browser = accepted.is_some_and(|accepted| accepted.contains("text/html"));
-            let kind = if is_browser { "text/plain".into() } else { format!("{MEDIA_TYPE}; version=1.0.0") };
-            ([(header::CONTENT_TYPE, format!("{kind}; charset=utf-8"))], text).into_response()
-        }
+        Ok(()) => ([(header::CONTENT_TYPE, CONTENT_TYPE)], text).into_response(),
         Err(_) => super::no_such_route().into_response(),
     }
 }
