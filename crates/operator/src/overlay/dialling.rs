@@ -42,7 +42,10 @@ pub(crate) fn client_overlay(file: &CommitteeFile, relays: &[String]) -> Result<
     config.relays = relays.into();
     config.mdns = relays.is_empty() && of_members.is_empty();
     // A cluster whose relays are all on loopback runs on this machine.
-    let address_of = |relay: &String| relay.split_once("://")?.1.parse().ok();
+    let address_of = |relay: &String| {
+        let url = url::Url::parse(relay).ok()?;
+        format!("{}:{}", url.host_str()?, url.port()?).parse().ok()
+    };
     let addresses: Option<Vec<_>> = relays.iter().chain(&of_members).map(address_of).collect();
     let listen = client_listen(addresses.unwrap_or_default());
     let endpoint = outvote_overlay::Endpoint::for_client(

@@ -30,6 +30,8 @@ mod config;
 mod demo;
 mod execution;
 #[cfg(feature = "http")]
+mod host_setting;
+#[cfg(feature = "http")]
 mod http;
 mod operator;
 mod ordering;
@@ -48,7 +50,10 @@ pub mod probes;
 pub mod text_file;
 
 #[doc(hidden)]
-pub use config::{config_section, optional_sections, public_url};
+pub use config::optional_sections;
+#[doc(hidden)]
+#[cfg(feature = "http")]
+pub use config::public_url;
 #[doc(hidden)]
 #[cfg(feature = "http")]
 pub use http::{

@@ -90,11 +90,12 @@ pub(crate) struct Withdraw {
 /// Accepts a URL, or a host name, which stands for its HTTPS address.
 pub(super) fn web_url(text: &str) -> Result<String, String> {
     let url = if text.contains("://") { text.into() } else { format!("https://{text}") };
-    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).unwrap_or_default();
-    if rest.is_empty() || rest.contains(|sign: char| sign == '#' || sign.is_whitespace()) {
-        return Err("expected the address of the web app, such as https://chat.example.org".into());
+    match url::Url::parse(&url) {
+        Ok(url) if matches!(url.scheme(), "https" | "http") && url.fragment().is_none() => {
+            Ok(url.as_str().trim_end_matches('/').into())
+        }
+        _ => Err("expected the address of the web app, such as https://chat.example.org".into()),
     }
-    Ok(url)
 }
 
 impl Invite {

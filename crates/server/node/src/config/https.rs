@@ -3,7 +3,6 @@
 //! The section's URL is put first in `network.http_hosts`, so the cross-site guard, the signed
 //! profile and invitation links need no second source of host names.
 
-use super::config_section;
 use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -64,13 +63,9 @@ impl HttpsConfig {
     ///
     /// # Errors
     /// Fails if the file cannot be read or written, or if the settings are invalid.
+    #[cfg(feature = "http")]
     pub fn save(config: Option<&Self>, path: &Path) -> Result<(), NodeError> {
-        let body = config.map(toml::to_string).transpose().map_err(|error| NodeError::Config {
-            path: path.into(),
-            line: 0,
-            message: format!("cannot save the HTTPS settings: {error}"),
-        })?;
-        config_section::replace(path, "https", body.as_deref())
+        super::config_section::replace(path, "https", config)
     }
 
     /// Returns true if the certificate comes from an ACME authority.

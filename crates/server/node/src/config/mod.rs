@@ -1,7 +1,8 @@
 //! The settings in `config/config.toml` and in the environment, with one file for each section.
 
 mod backup;
-pub mod config_section;
+#[cfg(feature = "http")]
+mod config_section;
 mod disk;
 mod environment;
 mod https;
@@ -9,6 +10,7 @@ mod keys;
 mod limits;
 mod log_filter;
 mod overlay;
+#[cfg(feature = "http")]
 mod public_url;
 mod recovery;
 mod sections;
@@ -20,6 +22,7 @@ pub use https::{HttpsConfig, HttpsHost};
 pub use keys::optional_sections;
 pub use limits::{ForgetAfter, LimitSettings};
 pub use overlay::OverlayConfig;
+#[cfg(feature = "http")]
 pub use public_url::public_url;
 pub use recovery::RecoveryConfig;
 pub use sections::{BatchConfig, LogConfig, LogFormat, Network, Timeouts};

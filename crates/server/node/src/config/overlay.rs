@@ -1,6 +1,5 @@
 //! The `[overlay]` section of `config/config.toml`.
 
-use super::config_section;
 use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
@@ -47,12 +46,8 @@ impl OverlayConfig {
     ///
     /// # Errors
     /// Fails if the file is invalid or cannot be written.
+    #[cfg(feature = "http")]
     pub fn save(&self, path: &Path) -> Result<(), NodeError> {
-        let invalid = |error: toml::ser::Error| NodeError::Config {
-            path: path.into(),
-            line: 0,
-            message: error.to_string(),
-        };
-        config_section::replace(path, "overlay", Some(&toml::to_string(self).map_err(invalid)?))
+        super::config_section::replace(path, "overlay", Some(self))
     }
 }

@@ -1,6 +1,7 @@
 //! The URL at which other people open a replica's web app.
 
 use super::sections::Network;
+use crate::host_setting::{self, has_scheme, link_prefix};
 use std::net::{IpAddr, SocketAddr};
 
 /// The web app's URL for people on other machines, or `None` if only this machine can open it.
@@ -14,20 +15,16 @@ pub fn public_url(network: &Network, address: &str) -> Option<String> {
     let listen = network.http;
     let own_host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     let is_exposed = !listen.ip().is_loopback();
-    let mut entries = network.http_hosts.iter().map(|entry| entry.trim().trim_end_matches('/'));
-    let is_usable = |entry: &&str| {
-        let is_plain = |sign: char| sign.is_ascii_alphanumeric() || "-._~:/[]%".contains(sign);
-        !entry.is_empty() && entry.chars().all(is_plain) && !entry.eq_ignore_ascii_case("localhost")
-    };
-    match entries.find(is_usable) {
-        Some(url) if url.starts_with("https://") || url.starts_with("http://") => Some(url.into()),
-        Some(host) if is_exposed && host.eq_ignore_ascii_case(own_host) => {
-            Some(format!("http://{host}:{}", listen.port()))
+    let entries = network.http_hosts.iter().filter(|entry| !entry.trim().eq_ignore_ascii_case("localhost"));
+    let mut urls = entries.filter_map(|entry| Some((host_setting::parse(entry)?, has_scheme(entry))));
+    // An installed app has a scheme of its own, which other people cannot open.
+    match urls.find(|(url, _)| matches!(url.scheme(), "http" | "https")) {
+        Some((url, has_scheme)) => {
+            let host = url.host_str()?;
+            let is_own = url.port().map_or(host.eq_ignore_ascii_case(own_host), |port| port == listen.port());
+            let is_direct = !has_scheme && is_exposed && is_own && url.path() == "/";
+            Some(if is_direct { format!("http://{host}:{}", listen.port()) } else { link_prefix(&url) })
         }
-        Some(host) if is_exposed && host.ends_with(&format!(":{}", listen.port())) => {
-            Some(format!("http://{host}"))
-        }
-        Some(host) => Some(format!("https://{host}")),
         None if !is_exposed => None,
         None if !listen.ip().is_unspecified() => Some(format!("http://{listen}")),
         // The web server refuses host names that are not listed, so only an IP address works.

@@ -10,6 +10,8 @@ use super::limits::LimitSettings;
 use super::overlay::OverlayConfig;
 use super::recovery::RecoveryConfig;
 use super::sections::{BatchConfig, LogConfig, Network, Timeouts};
+#[cfg(feature = "http")]
+use crate::host_setting;
 use crate::process::{AppSections, NodeError};
 use crate::serving::BlobConfig;
 use crate::text_file::read_of_home;
@@ -169,12 +171,17 @@ impl Settings {
 
     /// Puts the HTTPS URL first among the accepted hosts, because invitation links lead to the
     /// first one.
+    #[cfg_attr(not(feature = "http"), allow(unused_mut, reason = "only the HTTP server has hosts"))]
     pub(crate) fn with_https_host(mut self) -> Self {
+        #[cfg(feature = "http")]
         if let Some(url) = self.https.as_ref().map(|https| https.host.url()) {
             let hosts = &mut self.network.http_hosts;
             // An entry with a path on this host is where a proxy serves the web app.
-            let with_path = hosts.iter().find(|host| host.starts_with(&format!("{url}/")));
-            let url = with_path.cloned().unwrap_or(url);
+            let full = hosts.iter().filter(|entry| host_setting::has_scheme(entry));
+            let mut prefixes =
+                full.filter_map(|entry| Some(host_setting::link_prefix(&host_setting::parse(entry)?)));
+            let with_path = prefixes.find(|prefix| prefix.starts_with(&format!("{url}/")));
+            let url = with_path.unwrap_or(url);
             hosts.retain(|host| *host != url);
             hosts.insert(0, url);
         }

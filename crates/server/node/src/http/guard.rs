@@ -176,8 +176,7 @@ fn listed(entry: &str) -> Option<String> {
     if host.is_none() {
         tracing::warn!(
             "network.http_hosts: {entry:?} is not a host name that a browser would send, so it matches \
-             no request. Give only the host, such as \"app.example.org\", and write international \
-             names in Punycode (xn--)"
+             no request. Give only the host, such as \"app.example.org\""
         );
     }
     host

@@ -1,5 +1,6 @@
 //! Parses and normalises hosts and origins, both from browsers' headers and from the configuration.
 
+use crate::host_setting;
 use axum::http::Uri;
 use axum::http::uri::Authority;
 use std::net::IpAddr;
@@ -66,14 +67,5 @@ pub(crate) fn plain(host: &str) -> String {
 /// Extracts the normalised host from a setting. Operators may also have written a port or a
 /// complete URL.
 pub(crate) fn named(setting: &str) -> Option<String> {
-    let setting = setting.trim();
-    if is_address(setting) {
-        return Some(plain(setting));
-    }
-    let rest = setting.split_once("://").map_or(setting, |(_, rest)| rest);
-    let authority: Authority = rest.split('/').next()?.parse().ok()?;
-    let host = plain(authority.host());
-    let is_name =
-        !host.is_empty() && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
-    (is_name || is_address(&host)).then_some(host)
+    host_setting::parse(setting)?.host_str().map(plain)
 }

@@ -2,13 +2,14 @@
 //! reverse proxy forwards. It serves the same routes as the local listener, except `/metrics`.
 
 use super::connection_permits::Caller;
-use super::host::named;
+use super::host::plain;
 use super::no_such_route;
 use super::serve::serve;
 use super::tls::Tls;
 use axum::Router;
 use axum::extract::{ConnectInfo, Request};
 use axum::http::header;
+use axum::http::uri::Authority;
 use axum::middleware::{self, Next};
 use axum::response::IntoResponse as _;
 use outvote_transport::limits::network;
@@ -106,7 +107,8 @@ fn forwarded_for(request: &Request) -> Option<IpAddr> {
 /// Returns true if a proxy has marked the request, or if it names the host that a proxy serves.
 fn is_forwarded(request: &Request, proxied_host: Option<&str>) -> bool {
     let headers = request.headers();
-    let mut hosts = headers.get_all(header::HOST).iter().filter_map(|value| named(value.to_str().ok()?));
+    let mut hosts =
+        headers.get_all(header::HOST).iter().filter_map(|value| Authority::try_from(value.as_bytes()).ok());
     PROXY_HEADERS.iter().any(|name| headers.contains_key(*name))
-        || hosts.any(|name| Some(name.as_str()) == proxied_host)
+        || hosts.any(|host| proxied_host.is_some_and(|proxied| plain(host.host()) == proxied))
 }

@@ -9,7 +9,9 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 /// As people write them.
-const HOSTS: [&str; 7] = [
+const HOSTS: [&str; 9] = [
+    "app.m\u{fc}ller.example",
+    "HTTPS://Loud.example.org",
     "app.example.org",
     " Friends.Example.org. ",
     "wiki.example.org:8443",
@@ -174,6 +176,26 @@ async fn a_link_from_another_site_may_pass_through_the_service_worker() {
              Sec-Fetch-Dest: {destination}"
         );
         assert!(answer(&side, &head).await.contains(expected), "{head}");
+    }
+}
+
+#[tokio::test]
+async fn a_listed_host_is_read_as_a_browser_reads_it() {
+    let side = side();
+    for host in ["app.xn--mller-kva.example", "loud.example.org"] {
+        let said = answer(&side, &format!("GET /status HTTP/1.1|Host: {host}")).await;
+        assert!(said.starts_with(IN), "{said}");
+    }
+}
+
+#[tokio::test]
+async fn the_metrics_have_only_the_types_of_the_prometheus_text_format() {
+    let said =
+        answer(&side(), "GET /metrics HTTP/1.1|Host: localhost|Accept: text/plain;version=0.0.4").await;
+    assert!(said.contains("content-type: text/plain; version=0.0.4"), "{said}");
+    assert!(said.contains("# TYPE outvote_committee_info gauge\n"), "{said}");
+    for line in said.lines().filter(|line| line.starts_with("# TYPE")) {
+        assert!(line.ends_with(" gauge") || line.ends_with("_total counter"), "{line}");
     }
 }
 

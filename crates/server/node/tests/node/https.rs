@@ -42,11 +42,26 @@ fn a_host_is_normalised_or_refused() {
 fn the_public_url_keeps_a_configured_path_only_on_the_https_host() {
     for (entry, url) in [
         ("https://example.org/app", "https://example.org/app"),
+        ("HTTPS://Example.org:443/App/", "https://example.org/App"),
         ("https://example.org.test/app", "https://example.org"),
         ("https://example.org:8443/app", "https://example.org"),
     ] {
         let hosts = format!("http_hosts = [\"old.example.org\", \"{entry}\"]");
         let config = file(&format!("[network]\n{hosts}\n[https]\nhost = \"example.org\"\n"));
+        let loaded = Settings::load_with(config.path(), std::iter::empty()).unwrap();
+        assert_eq!(public_url(&loaded.network, "ada.example.org:4100").unwrap(), url);
+    }
+}
+
+#[test]
+fn the_public_url_is_written_as_a_browser_writes_it() {
+    for (entries, url) in [
+        (r#""HTTPS://App.example.org""#, "https://app.example.org"),
+        ("\"app.m\u{fc}ller.example\"", "https://app.xn--mller-kva.example"),
+        (r#""2001:db8:0::1""#, "https://[2001:db8::1]"),
+        (r#""tauri://localhost", "*.example.org", "http://a.example:80/b/""#, "http://a.example/b"),
+    ] {
+        let config = file(&format!("[network]\nhttp_hosts = [{entries}]\n"));
         let loaded = Settings::load_with(config.path(), std::iter::empty()).unwrap();
         assert_eq!(public_url(&loaded.network, "ada.example.org:4100").unwrap(), url);
     }
@@ -85,9 +100,15 @@ fn saving_the_settings_keeps_the_rest_of_the_file() {
         "# Mine.\n\n# About the log.\n[log]\nlevel = \"warn\"\n"
     );
 
-    let inline = "https = { host = \"old.org\" }\n";
-    fs::write(&config, inline).unwrap();
-    let error = HttpsConfig::save(Some(&https), config.path()).unwrap_err().to_string();
-    assert!(error.contains("not in a plain [https] section"), "{error}");
-    assert_eq!(fs::read_to_string(&config).unwrap(), inline);
+    // The section may be written in any of TOML's forms.
+    for old in
+        ["https = { host = \"old.org\" }\n", "https.host = \"old.org\"\n", "[\"https\"]\nhost = \"old.org\""]
+    {
+        fs::write(&config, old).unwrap();
+        HttpsConfig::save(Some(&https), config.path()).unwrap();
+        assert_eq!(Settings::load(config.path()).unwrap().https.as_ref(), Some(&https), "{old}");
+    }
+    fs::write(&config, "[log]\n# level = 1\n[https]\n# Why.\nhost = \"old.org\"\n").unwrap();
+    HttpsConfig::save(None, config.path()).unwrap();
+    assert_eq!(fs::read_to_string(&config).unwrap(), "[log]\n# level = 1\n# Why.\n");
 }
