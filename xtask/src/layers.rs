@@ -1,5 +1,5 @@
 //! The permitted dependencies between crates, and between the directories of the largest crates.
-//! These tables are complete, while ARCHITECTURE.md shows only the important dependencies. A new
+//! These tables are complete, while ARCHITECTURE.md shows only the layers. A new
 //! dependency needs its reason in `docs/adr/build.md`.
 
 /// The permitted dependencies of one of our crates.

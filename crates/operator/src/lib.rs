@@ -60,6 +60,8 @@
 //!
 //! The exit code is 0 on success, 1 if the command failed, and 2 for wrong arguments or settings.
 
+// `commands` and `program_commands` have one module for each command. They share the other modules,
+// such as `diagnosis` (the reports in plain words) and `embedding` (a user's program).
 mod cluster_files;
 mod command_line;
 mod diagnosis;

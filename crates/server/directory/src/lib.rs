@@ -15,6 +15,25 @@
 //! - Following the remedies always ends with a replica that votes.
 //!
 //! The tests check the last four for every combination of the facts.
+//!
+//! # The list of files
+//!
+//! `files.rs` lists every file, with what a backup, a restore, a successor, damage and erasing
+//! history mean for it. A new file needs a row there, because CI rejects any other code that spells
+//! a path inside the directory.
+//!
+//! # Where each command inspects, decides and acts
+//!
+//! | Commands | Inspection | Decision | Action |
+//! | --- | --- | --- | --- |
+//! | `start`, `rebuild`, and those that read a stopped replica | `node/src/recovery/inspection.rs` | `start.rs` | `node/src/recovery/disk.rs` |
+//! | `check-upgrade`, `doctor` | The same | `start.rs` | None |
+//! | `restore`, `setup::Restore` | `outvote/src/setup/restoration.rs` | `restore.rs` | The same file, and `operator/src/commands/restore.rs` for the steps that need peers |
+//! | `gather` | `operator/src/commands/gather/replica_dir.rs` | `gather.rs` | `operator/src/commands/gather.rs` |
+//! | `gather` with a successor's token | `operator/src/commands/gather/successor/departure.rs` | `successor.rs` | `joiner.rs` in that folder |
+//!
+//! The checks that need a peer's data or a full replay come later, in `gather/successor/` and
+//! `recovery/rebuild.rs`.
 
 mod files;
 mod refusal;
