@@ -1,12 +1,16 @@
 //! The guide shows the example's real output, and the real difference between its two versions.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first failure")]
 
+mod own_rules;
+
+use outvote::peer::{OwnRows, Peer, Write};
+use outvote::{CallError, Cursor, KeyPair};
 use std::collections::BTreeMap;
 use std::fs;
 use std::process::Command;
 
 const GUIDE: &str = include_str!("../../../docs/existing-app.md");
-const CHANGED_LINES_MAX: usize = 75;
+const CHANGED_LINES_MAX: usize = 50;
 
 /// Returns the first code block after `marker`, without its fences.
 fn block_after(marker: &str) -> &'static str {
@@ -58,11 +62,28 @@ fn the_diff_of_the_guide_turns_one_version_into_the_other_and_is_short() {
 }
 
 #[test]
-fn the_manual_shows_the_tested_upgrade_and_adapters() {
-    assert_eq!(block_after("src/upgrade.rs)"), include_str!("../src/upgrade.rs"));
+fn the_manual_shows_the_tested_rules_and_adapters() {
+    assert_eq!(block_after("own_rules/mod.rs)"), include_str!("own_rules/mod.rs"));
     let adapters = include_str!("../../../docs/reference/adapters.md");
     assert!(adapters.contains(include_str!("adapters/tcp.rs")));
     assert!(adapters.contains(include_str!("adapters/libp2p.rs")));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_guides_own_rules_continue_with_the_rows_of_the_ready_made_ones() {
+    let root = tempfile::tempdir().unwrap();
+    let key = || KeyPair::from_seed([1; 32]);
+    let peer = Peer::open_alone(root.path(), OwnRows::<i64, String>::new("messages"), key()).await.unwrap();
+    let rows = vec![(1, Some("kept".into())), (2, Some("deleted".into())), (2, None)];
+    peer.send(Write::Rows(rows)).await.unwrap();
+    peer.stop().await;
+
+    let peer = Peer::open_alone(root.path(), own_rules::Chat, key()).await.unwrap();
+    let long = peer.send(own_rules::Command::Rows(vec![(3, Some("x".repeat(501)))])).await;
+    assert!(matches!(long, Err(CallError::Application(_))), "{long:?}");
+    let rows = peer.query(Cursor::START).await.unwrap().rows;
+    assert_eq!(rows, [((1, peer.key()), Some("kept".into())), ((2, peer.key()), None)]);
+    peer.stop().await;
 }
 
 #[test]

@@ -53,7 +53,7 @@ impl Group {
             None => NewCluster::new(&identities).parameters(parameters()).found(&application).unwrap(),
             Some(snapshot) => {
                 let members = identities.iter().map(entry).collect();
-                snapshot.successor(Mode::Byzantine, members, false, parameters()).unwrap()
+                snapshot.successor(Mode::Byzantine, members, false, parameters()).unwrap().parse().unwrap()
             }
         };
         for dir in &dirs {

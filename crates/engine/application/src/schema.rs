@@ -68,13 +68,16 @@ pub struct TableShape {
     /// The earlier shapes of the values, oldest first, each with the rules version that ended it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former: Vec<(u16, Shape)>,
+    /// True if the table records the order of its changes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_tracked: bool,
 }
 
 impl TableShape {
     #[doc(hidden)]
     #[must_use]
     pub const fn new(key: Shape, value: Shape, types: Definitions) -> Self {
-        Self { key, value, types, former: Vec::new() }
+        Self { key, value, types, former: Vec::new(), is_tracked: false }
     }
 
     /// Returns every shape of the values, by the rules version that introduced it.

@@ -14,6 +14,11 @@ const POLL_INTERVAL_US: u64 = 1_000_000;
 const FAST_POLL_INTERVAL_US: u64 = 100_000;
 /// How long after the latest news the faster polling interval applies.
 const FAST_POLL_PERIOD_US: u64 = 10_000_000;
+/// The polling interval of a node that is no member and awaits no change. It is shorter than the
+/// time for which a peer's status stays valid.
+const IDLE_POLL_INTERVAL_US: u64 = 4_000_000;
+/// How long after the latest news such a node slows down.
+const IDLE_AFTER_US: u64 = 60_000_000;
 /// The minimum pause between two exchanges, so that a liar cannot cause constant gossip (B3).
 const PAUSE_MIN_US: u64 = 10_000;
 /// The time limit for a whole exchange.
@@ -52,6 +57,27 @@ enum Phase {
     AwaitingReport(PublicKey),
 }
 
+/// How much this node depends on hearing from its peers soon.
+#[derive(Clone, Copy)]
+enum Pace {
+    Normal,
+    /// A change is about to take effect, or has just done so.
+    Urgent,
+    /// This node is no member and no change is open. Members contact it once they propose it.
+    Bystander,
+}
+
+impl Pace {
+    /// Returns the pause between two rounds if the latest news is `quiet_us` old.
+    const fn pause_us(self, quiet_us: u64) -> u64 {
+        match self {
+            Self::Urgent | Self::Bystander if quiet_us < FAST_POLL_PERIOD_US => FAST_POLL_INTERVAL_US,
+            Self::Bystander if quiet_us >= IDLE_AFTER_US => IDLE_POLL_INTERVAL_US,
+            _ => POLL_INTERVAL_US,
+        }
+    }
+}
+
 /// The gossip with one node, which proceeds in rounds.
 struct Peer {
     key: PublicKey,
@@ -63,7 +89,7 @@ struct Peer {
     version: u64,
     /// The state's version when the latest successful round began.
     delivered: Option<u64>,
-    is_urgent: bool,
+    pace: Pace,
     news_at: Instant,
     history: ProgressHistory,
 }
@@ -86,9 +112,10 @@ impl Gossip {
         is_linked: impl Fn(&PublicKey) -> bool,
     ) {
         self.update_peers(state, outbox, me);
+        let is_member = state.lineage.present().members.contains(me);
         for peer in self.peers.values_mut() {
             if peer.wake_at(state.version()).is_some_and(|at| at <= state.now) {
-                peer.begin_round(state, outbox, executed, is_linked(&peer.key));
+                peer.begin_round(state, outbox, executed, is_linked(&peer.key), is_member);
             }
         }
     }
@@ -114,7 +141,7 @@ impl Gossip {
                 address: String::new(),
                 version: state.version(),
                 delivered: skips.then_some(0),
-                is_urgent: false,
+                pace: Pace::Normal,
                 news_at: state.now,
                 history: ProgressHistory::default(),
             });
@@ -155,6 +182,7 @@ impl Peer {
         outbox: &mut Outbox,
         executed: Sequence,
         is_linked: bool,
+        is_member: bool,
     ) {
         if std::mem::replace(&mut self.version, state.version()) != state.version() {
             self.news_at = state.now;
@@ -165,7 +193,13 @@ impl Peer {
             || state.open.wanted().next().is_some()
             || !is_linked
             || self.delivered != Some(self.version);
-        self.is_urgent = is_changing || state.has_agreed_change();
+        self.pace = if is_changing && !is_member && state.open.wanted().next().is_none() {
+            Pace::Bystander
+        } else if is_changing || state.has_agreed_change() {
+            Pace::Urgent
+        } else {
+            Pace::Normal
+        };
         let Some(place) = state.addresses.place(&self.key).filter(|_| is_needed) else {
             outbox.close(|channel| channel == Channel::Gossip(self.key));
             self.history = ProgressHistory::default();
@@ -191,8 +225,7 @@ impl Peer {
 
     fn rest(&mut self, now: Instant) {
         let earliest = now.plus(PAUSE_MIN_US);
-        let is_fast = self.is_urgent && earliest.since(self.news_at) < FAST_POLL_PERIOD_US;
-        let pause_us = if is_fast { FAST_POLL_INTERVAL_US } else { POLL_INTERVAL_US };
+        let pause_us = self.pace.pause_us(earliest.since(self.news_at));
         self.phase = Phase::Resting { earliest, latest: earliest.plus(pause_us) };
     }
 
@@ -248,5 +281,18 @@ impl Peer {
         let what = Blob::new(b"status".to_vec()).unwrap_or_default();
         self.phase = Phase::AwaitingReport(link_key);
         self.ask(outbox, Some(link_key), vec![ToReplica::Inspect { id: 0, what }], GOSSIP_TIMEOUT_US);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_bystander_without_news_polls_slowly() {
+        let pauses = |pace: Pace| [0, FAST_POLL_PERIOD_US, IDLE_AFTER_US].map(|quiet| pace.pause_us(quiet));
+        assert_eq!(pauses(Pace::Normal), [1_000_000; 3]);
+        assert_eq!(pauses(Pace::Urgent), [100_000, 1_000_000, 1_000_000]);
+        assert_eq!(pauses(Pace::Bystander), [100_000, 1_000_000, 4_000_000]);
     }
 }

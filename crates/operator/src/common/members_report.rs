@@ -81,30 +81,33 @@ fn confirmed_change(versions: &[&ChangeStatus], f: usize) -> Option<ChangeStatus
     change.approved_by = confirmed_ids(versions.iter().map(|version| &version.approved_by), f);
 
     let agreed = versions.iter().filter(|version| !version.waits_for.is_empty());
-    let given: Vec<_> = agreed.map(|one| [&one.waits_for, &one.obstacle, &one.remedy]).collect();
-    [change.waits_for, change.obstacle, change.remedy] = most_common(&given, f);
+    let given: Vec<_> = agreed.map(|one| (&one.waits_for, &one.obstacle, &one.remedy)).collect();
+    (change.waits_for, change.obstacle, change.remedy) = most_common(&given, f);
     if change.waits_for.is_empty() && given.len() > f {
         change.waits_for =
             "the replicas report different reasons for the delay; try again in a moment".into();
     }
     for (index, learner) in change.come.iter_mut().enumerate() {
         let learners = versions.iter().filter_map(|version| version.come.get(index));
-        let given: Vec<_> = learners.clone().map(|one| [&one.name, &one.address, &one.http]).collect();
-        [learner.name, learner.address, learner.http] = most_common(&given, f);
-        let given: Vec<_> = learners.map(|one| [&one.waits_for, &one.obstacle, &one.remedy]).collect();
-        [learner.waits_for, learner.obstacle, learner.remedy] = most_common(&given, f);
+        let given: Vec<_> = learners.clone().map(|one| (&one.name, &one.address, &one.http)).collect();
+        (learner.name, learner.address, learner.http) = most_common(&given, f);
+        let given: Vec<_> = learners.map(|one| (&one.waits_for, &one.obstacle, &one.remedy)).collect();
+        (learner.waits_for, learner.obstacle, learner.remedy) = most_common(&given, f);
     }
     Some(change)
 }
 
-/// Returns the three texts that most members give, or empty ones unless they are more than `f`.
-fn most_common(given: &[[&String; 3]], f: usize) -> [String; 3] {
+/// Returns the three values that most members give, or empty ones unless they are more than `f`.
+fn most_common<T: Clone + Default + PartialEq>(
+    given: &[(&String, &T, &String)],
+    f: usize,
+) -> (String, T, String) {
     let counted = given.iter().map(|one| (given.iter().filter(|other| *other == one).count(), *one));
     // In a tie, a version with the last text, such as a remedy, is more useful.
     let best = counted
         .filter(|(count, _)| *count > f)
-        .max_by_key(|(count, [_, _, last])| (*count, !last.is_empty()));
-    best.map(|(_, texts)| texts.map(String::clone)).unwrap_or_default()
+        .max_by_key(|(count, (_, _, last))| (*count, !last.is_empty()));
+    best.map(|(_, (first, second, last))| (first.clone(), second.clone(), last.clone())).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -1,10 +1,16 @@
 //! Withholds advice about the network while machines are still connecting to each other.
 
+use outvote::replica::status::ChangeObstacle;
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 /// The obstacles through which a healthy new machine passes too.
-const PASSING: &[&str] = &["unreachable", "cannot-reach-members", "few-members-reach-it", "needs-snapshot"];
+const PASSING: &[ChangeObstacle] = &[
+    ChangeObstacle::Unreachable,
+    ChangeObstacle::CannotReachMembers,
+    ChangeObstacle::FewMembersReachIt,
+    ChangeObstacle::NeedsSnapshot,
+];
 const DELAY: Duration = Duration::from_secs(20);
 
 /// Remembers since when a membership change has had such an obstacle.
@@ -12,9 +18,9 @@ const DELAY: Duration = Duration::from_secs(20);
 pub(crate) struct RemedyDelay(Cell<Option<Instant>>);
 
 impl RemedyDelay {
-    /// Returns the remedy for the obstacle with this code as a further sentence, or an empty text
+    /// Returns the remedy for this obstacle as a further sentence, or an empty text
     /// while the obstacle may still go away by itself.
-    pub(crate) fn sentence(&self, obstacle: &str, remedy: &str, now: Instant) -> String {
+    pub(crate) fn sentence(&self, obstacle: ChangeObstacle, remedy: &str, now: Instant) -> String {
         let since = PASSING.contains(&obstacle).then(|| self.0.get().unwrap_or(now));
         self.0.set(since);
         let is_early = since.is_some_and(|since| now < since + DELAY);
@@ -30,9 +36,9 @@ mod tests {
     fn network_advice_appears_only_for_an_obstacle_that_lasts() {
         let delay = RemedyDelay::default();
         let start = Instant::now();
-        assert_eq!(delay.sentence("unreachable", "Fix it", start), "");
-        assert_eq!(delay.sentence("few-members-reach-it", "Fix it", start + DELAY), " Fix it.");
-        assert_eq!(delay.sentence("different-state", "Fix it", start + DELAY), " Fix it.");
-        assert_eq!(delay.sentence("unreachable", "Fix it", start + DELAY), "");
+        assert_eq!(delay.sentence(ChangeObstacle::Unreachable, "Fix it", start), "");
+        assert_eq!(delay.sentence(ChangeObstacle::FewMembersReachIt, "Fix it", start + DELAY), " Fix it.");
+        assert_eq!(delay.sentence(ChangeObstacle::DifferentState, "Fix it", start + DELAY), " Fix it.");
+        assert_eq!(delay.sentence(ChangeObstacle::Unreachable, "Fix it", start + DELAY), "");
     }
 }

@@ -15,6 +15,7 @@ pub use logic::{LogicAction, LogicReason, LogicSummary};
 pub use release::ReleaseSummary;
 pub use survey::{Observation, Reach, Survey};
 pub use value::Health;
+pub(crate) use value::short_name;
 pub use votes::{QuorumStatus, Votes};
 pub use watch::HealthWatch;
 

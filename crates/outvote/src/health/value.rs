@@ -112,6 +112,11 @@ impl Health {
 
 impl fmt::Display for Health {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.describe(|key| key.to_hex().chars().take(SHORT_KEY_DIGITS).collect()))
+        f.write_str(&self.describe(short_name))
     }
+}
+
+/// Returns the name of a key whose owner is unknown.
+pub(crate) fn short_name(key: &PublicKey) -> String {
+    key.to_hex().chars().take(SHORT_KEY_DIGITS).collect()
 }

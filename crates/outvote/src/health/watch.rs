@@ -13,6 +13,9 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The pause between two surveys grows while nothing changes, because a status has kilobytes.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+/// How long an obstacle must last before it ends `Writable`. At a membership change, the members
+/// enter the new epoch a moment apart, which looks like a lost quorum.
+const GRACE: Duration = Duration::from_secs(3);
 
 /// A stream of a cluster's [`Health`], from [`Health::watch`].
 #[derive(Debug)]
@@ -25,7 +28,7 @@ pub struct HealthWatch {
 impl Health {
     /// Follows the health of the client's cluster. The replicas are asked again when a connection
     /// opens or closes, when the members change, when the client's requests stall, and at least
-    /// once a minute.
+    /// once a minute. An obstacle that interrupts writes for under three seconds is not reported.
     ///
     /// # Panics
     /// Panics outside a Tokio runtime.
@@ -71,11 +74,27 @@ fn longer(pause: Duration, health: &Health) -> Duration {
     LONGEST_PAUSE.min(pause + growth)
 }
 
+/// Repeats a survey until it finds no obstacle, or until the obstacle has lasted for [`GRACE`].
+async fn settled<F: Future<Output = Result<Health, ClientError>>>(
+    mut survey: impl FnMut() -> F,
+) -> Result<Health, ClientError> {
+    let deadline = Instant::now() + GRACE;
+    loop {
+        let health = survey().await?;
+        if health == Health::Writable || Instant::now() >= deadline {
+            return Ok(health);
+        }
+        sleep(FIRST_PAUSE).await;
+    }
+}
+
 async fn follow(client: Client, latest: watch::Sender<Option<Health>>) -> Result<Infallible, ClientError> {
     let mut pause = FIRST_PAUSE;
     loop {
         let symptoms = Symptoms::of(&client).await?;
-        let health = Health::of(&client).await?;
+        let was_writable = *latest.borrow() == Some(Health::Writable);
+        let survey = || Health::of(&client);
+        let health = if was_writable { settled(survey).await? } else { survey().await? };
         let is_new = latest.send_if_modified(|known| known.replace(health.clone()).as_ref() != Some(&health));
         pause = if is_new { FIRST_PAUSE } else { longer(pause, &health) };
         let due = Instant::now() + pause;
@@ -91,9 +110,22 @@ async fn follow(client: Client, latest: watch::Sender<Option<Health>>) -> Result
 
 #[cfg(test)]
 mod tests {
-    use super::{FIRST_PAUSE, LONGEST_PAUSE, longer};
+    use super::{FIRST_PAUSE, GRACE, LONGEST_PAUSE, longer, settled};
     use crate::Health;
     use std::time::Duration;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_an_obstacle_that_lasts_is_reported() {
+        let obstacle = Health::CatchingUp { who: Vec::new(), needed: 1 };
+        for (lasts, expected) in [(GRACE / 2, &Health::Writable), (GRACE * 2, &obstacle)] {
+            let end = tokio::time::Instant::now() + lasts;
+            let survey = || {
+                let is_over = tokio::time::Instant::now() >= end;
+                std::future::ready(Ok(if is_over { Health::Writable } else { obstacle.clone() }))
+            };
+            assert_eq!(settled(survey).await.unwrap(), *expected);
+        }
+    }
 
     #[test]
     fn a_banner_outlasts_its_obstacle_by_a_quarter_and_a_long_one_costs_a_survey_a_minute() {

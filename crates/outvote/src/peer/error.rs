@@ -23,14 +23,8 @@ pub enum PeerError {
     /// The directory or the cursor belongs to another group.
     #[error("the directory or the cursor belongs to another group; keep separate ones for each group")]
     OtherGroup,
-    /// The rows that were read up to the cursor may differ from the group's, because the group has
-    /// a new `QUERY_VERSION` or continues as a successor, or because the cursor is a feed's. Delete
-    /// them and the cursor in one transaction, and read the events from
-    /// [`Cursor::START`](crate::Cursor::START).
-    #[error("the stored rows are outdated; delete them, and read the events from `Cursor::START`")]
-    OutdatedCursor,
-    /// The text is not a card or an invitation.
-    #[error("the text is not a complete card or invitation; ask its sender for it again")]
+    /// The text is not a card.
+    #[error("the text is not a complete card; ask its sender for it again")]
     InvalidText,
     /// The invitation is for a group of this kind, which is not the expected one.
     #[error("the group has the unexpected kind {0:?}; ask its founder why")]

@@ -3,7 +3,7 @@
 use super::reading::Reader;
 use super::supervisor::State;
 use super::{Peer, PeerError, Proposal};
-use crate::Health;
+use crate::health::{Health, short_name};
 use outvote_sdk::table::Changes;
 use outvote_sdk::{Cursor, StateMachine};
 use outvote_types::{Evidence, PublicKey};
@@ -22,6 +22,10 @@ pub enum Event<K, V> {
         rows: Vec<(K, Option<V>)>,
         /// The position from which to continue after a restart.
         cursor: Cursor,
+        /// If true, first delete all rows from earlier events, in the same transaction. The stream
+        /// has started again from its first row, because the group has a new `QUERY_VERSION` or
+        /// continues as a successor, or because the cursor was a feed's.
+        replaces_all: bool,
     },
     /// Whether this peer can write and read, and who must act if it cannot. A stream reports the
     /// current value, and then each change.
@@ -33,10 +37,39 @@ pub enum Event<K, V> {
         /// The messages that the liar's replica has signed, which this peer has verified.
         proof: Evidence,
     },
+    /// This peer is listed as a voter, but may never vote with its keys again, because it has
+    /// signed a contradiction or has lost its voting state. It still reads and writes. To get the
+    /// vote back, stop it and call [`Peer::restore`].
+    VoteLost,
     /// A voter has proposed to change the voters, and this peer may [`approve`](Peer::approve).
     Proposal(Proposal),
     /// The stream ends with this error.
     Failed(PeerError),
+}
+
+impl<K, V> Event<K, V> {
+    /// Returns a sentence for a banner, in which `name` stands for each person's key. Examples are
+    /// "Mallory has lied" and "writes are paused until Cy can be reached".
+    #[must_use]
+    pub fn describe(&self, name: impl Fn(&PublicKey) -> String) -> String {
+        match self {
+            Self::Data { rows, .. } => format!("changed rows: {}", rows.len()),
+            Self::Health(health) => health.describe(name),
+            Self::Liar { who, .. } => format!("{} has lied", name(who)),
+            Self::VoteLost => {
+                "you have lost your vote, because your app has lied or has lost its voting state".into()
+            }
+            Self::Proposal(proposal) => proposal.describe(name),
+            Self::Failed(error) => error.to_string(),
+        }
+    }
+}
+
+/// Names people by the first digits of their keys.
+impl<K, V> fmt::Display for Event<K, V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.describe(short_name))
+    }
 }
 
 /// The stream from [`Peer::events`]. It ends when the peer stops, and after [`Event::Failed`].
@@ -73,8 +106,8 @@ impl<M: StateMachine<Query: Send, Response: Send, Error: Send>> Peer<M> {
     /// [`Table::changes`](crate::Table::changes) and decides what each caller may see. Enough
     /// voters confirm each page that one of them is honest. The stream has no gaps, however long
     /// this peer was away. A row that has changed several times in the meantime arrives only once.
-    /// If the group's history is no longer the one that led to `from`, the stream ends with
-    /// [`PeerError::OutdatedCursor`].
+    /// If the group's history is no longer the one that led to `from`, the stream starts again
+    /// by itself, with an [`Event::Data`] that replaces all rows.
     pub fn events<K: Send + 'static, V: Send + 'static>(&self, from: Cursor) -> Events<K, V>
     where
         M: StateMachine<Query = Cursor, Response = Changes<K, V>>,
@@ -146,6 +179,7 @@ async fn report<K, V>(
 struct Reported {
     health: Option<Health>,
     liars: BTreeSet<PublicKey>,
+    has_lost_vote: bool,
     proposals: Vec<Proposal>,
 }
 
@@ -169,6 +203,9 @@ impl Reported {
         }
         for (who, proof) in state.liars.iter().filter(|(who, _)| self.liars.insert(**who)) {
             news.push(Event::Liar { who: *who, proof: proof.clone() });
+        }
+        if !std::mem::replace(&mut self.has_lost_vote, state.has_lost_vote) && state.has_lost_vote {
+            news.push(Event::VoteLost);
         }
         let earlier = std::mem::replace(&mut self.proposals, state.proposals.clone());
         news.extend(

@@ -30,6 +30,19 @@ pub struct Proposal {
     pub mode: Option<Mode>,
 }
 
+impl Proposal {
+    pub(super) fn describe(&self, name: impl Fn(&PublicKey) -> String) -> String {
+        let leaving = self.leave.iter().filter(|who| !self.join.contains(who));
+        let mut parts: Vec<_> = leaving.map(|who| format!("{} loses a vote", name(who))).collect();
+        parts.extend(self.join.iter().map(|who| {
+            let again = if self.leave.contains(who) { " again" } else { "" };
+            format!("{} gets a vote{again}", name(who))
+        }));
+        parts.extend(self.mode.map(|mode| format!("the mode becomes {}", mode.name())));
+        format!("proposed: {}", parts.join(", "))
+    }
+}
+
 impl<M: StateMachine> Peer<M> {
     /// Founds a group whose voters are the owners of at least four cards, and joins it. Include
     /// your own card if you want a vote. Everybody else passes the result to [`join`](Self::join).
@@ -95,7 +108,7 @@ impl<M: StateMachine> Peer<M> {
     /// Fails if this peer has no group.
     pub async fn invitation(&self) -> Result<Invitation, PeerError> {
         let dir = self.inner.dir.clone();
-        blocking(move || setup::committee_text(&dir)?.ok_or(PeerError::NotJoined)?.parse()).await
+        blocking(move || setup::invitation(&dir)?.ok_or(PeerError::NotJoined)).await
     }
 
     /// Returns the keys of the current voters, as far as this peer knows them. The list is empty
@@ -150,7 +163,7 @@ impl<M: StateMachine> Peer<M> {
     /// Makes this voter tell `lie` until it stops, or follow the protocol again after `None`. The
     /// other peers get an [`Event::Liar`](super::Event::Liar) once it has signed a contradiction,
     /// as [`Lie::Equivocate`] does. Most other lies leave no proof, and are only outvoted. A voter
-    /// whose lie was proven cannot vote again, so [`propose`](Self::propose) a replacement.
+    /// whose lie was proven gets an [`Event::VoteLost`](super::Event::VoteLost).
     ///
     /// # Errors
     /// Fails unless the group is a [`GroupKind::Demo`] and the program has the feature `demo`.
@@ -174,7 +187,7 @@ impl Inner {
         }
         if !has_joined(&self.dir) {
             invitation.check(kind, &self.card, voters)?;
-            setup::install(&self.dir, &invitation.file, &invitation.text)?;
+            setup::install(&self.dir, invitation)?;
         } else if self.dir.load_committee()?.committee.cluster_id() != invitation.file.committee.cluster_id()
         {
             return Err(PeerError::OtherGroup);

@@ -12,7 +12,7 @@ use outvote_crypto::KeyPair;
 use outvote_ledger::InitialState;
 use outvote_node::{NodeDir, NodeHandle};
 use outvote_sdk::client::{decode_output, encode_checked};
-use outvote_sdk::codec::Codec;
+use outvote_sdk::codec::{Codec, CodecError};
 use outvote_sdk::{CallError, ClientExt as _, StateMachine};
 use outvote_transport::Transport;
 use outvote_types::PublicKey;
@@ -171,14 +171,15 @@ impl<M: StateMachine> Peer<M> {
     }
 
     /// Returns the commands that are stored but not confirmed yet, oldest first, so that a screen
-    /// can show them after a restart. It leaves out any that this program cannot decode.
+    /// can show them after a restart. A command that an earlier program has stored is an error
+    /// in the list if this program cannot decode it. The peer still sends it.
     ///
     /// # Errors
     /// Fails if their file cannot be read.
-    pub async fn pending(&self) -> Result<Vec<M::Command>, PeerError> {
+    pub async fn pending(&self) -> Result<Vec<Result<M::Command, CodecError>>, PeerError> {
         let outbox = outbox(&self.inner.dir, Arc::clone(&self.inner.key));
         let stored = blocking(move || Ok(outbox.waiting()?)).await?;
-        Ok(stored.iter().filter_map(|bytes| Codec::from_bytes(bytes).ok()).collect())
+        Ok(stored.iter().map(|bytes| Codec::from_bytes(bytes)).collect())
     }
 
     /// Runs a query that sees every confirmed command, and returns the voters' verified response.

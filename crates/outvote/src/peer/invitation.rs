@@ -1,6 +1,8 @@
 //! The description of a group, and the checks before a peer joins it.
 
 use super::{Card, PeerError, card};
+use crate::setup::{Refusal, SetupError};
+use outvote_crypto::CommitteeChain;
 use outvote_session::CommitteeFile;
 use outvote_types::{Mode, PublicKey};
 use serde::{Deserialize, Serialize};
@@ -28,14 +30,16 @@ impl GroupKind {
     }
 }
 
-/// A group's ID and voters, which a peer needs in order to join. It contains no secrets.
+/// A group's ID and voters, which a peer or a replica needs in order to join. Its text is the
+/// committee file, which contains no secrets.
 ///
 /// Send or store it with serde, or as text with `to_string` and `parse`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Invitation {
-    pub(super) text: String,
-    pub(super) file: CommitteeFile,
+    pub(crate) text: String,
+    pub(crate) file: CommitteeFile,
+    pub(crate) lineage: CommitteeChain,
 }
 
 impl Invitation {
@@ -98,11 +102,14 @@ impl fmt::Display for Invitation {
 }
 
 impl FromStr for Invitation {
-    type Err = PeerError;
+    type Err = SetupError;
 
-    fn from_str(text: &str) -> Result<Self, PeerError> {
-        let (file, _) = CommitteeFile::parse_with_lineage(text).map_err(|_| PeerError::InvalidText)?;
-        Ok(Self { text: text.into(), file })
+    fn from_str(text: &str) -> Result<Self, SetupError> {
+        let (file, lineage) = CommitteeFile::parse_with_lineage(text).map_err(|error| {
+            let message = format!("the invitation is incomplete or invalid: {error}");
+            SetupError::Refused(Refusal::InvalidInput, message)
+        })?;
+        Ok(Self { text: text.into(), file, lineage })
     }
 }
 
@@ -113,9 +120,9 @@ impl From<Invitation> for String {
 }
 
 impl TryFrom<String> for Invitation {
-    type Error = PeerError;
+    type Error = SetupError;
 
-    fn try_from(text: String) -> Result<Self, PeerError> {
+    fn try_from(text: String) -> Result<Self, SetupError> {
         text.parse()
     }
 }

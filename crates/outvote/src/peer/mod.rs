@@ -19,15 +19,17 @@
 //! let mut events = me.events(Cursor::START);
 //! while let Some(event) = events.next().await {
 //!     match event {
-//!         Event::Data { rows, cursor } => println!("store {rows:?} together with {cursor}"),
-//!         Event::Health(health) => println!("{health}"),
-//!         Event::Liar { who, .. } => println!("{} has lied", who.to_hex()),
-//!         Event::Proposal(change) => println!("approve {change:?}?"),
-//!         Event::Failed(error) => return Err(error.into()),
+//!         Event::Data { rows, cursor, replaces_all } => {
+//!             println!("store {rows:?} with {cursor}; delete the earlier rows: {replaces_all}");
+//!         }
+//!         // The group's health, a liar, a proposal to change the voters, or a failure.
+//!         news => println!("{news}"),
 //!     }
 //! }
 //! # Ok(()) }
 //! ```
+//!
+//! [`OwnRows`] is a ready-made state machine in which each user writes her own rows.
 //!
 //! In the repository, `docs/existing-app.md` adds a `Peer` to a messenger, and
 //! `docs/reference/peer.md` covers changes of the voters, lost disks and updates.
@@ -39,6 +41,7 @@ mod group;
 mod handle;
 mod invitation;
 mod liars;
+mod own_rows;
 mod people;
 mod preparation;
 mod reading;
@@ -54,4 +57,5 @@ pub use events::{Event, Events};
 pub use group::Proposal;
 pub use handle::{Peer, Queued};
 pub use invitation::{GroupKind, Invitation};
+pub use own_rows::{OwnRows, Write};
 pub use transports::transport;

@@ -35,7 +35,7 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
     /// Waiting for a change needs a quorum, but so does making one.
     async fn follow(&self, from: Cursor, state: watch::Receiver<State>) -> Result<Infallible, PeerError> {
         let running = until_running(state).await?;
-        let (mut cursor, is_outdated) = resolve(from, M::QUERY_VERSION, &running)?;
+        let (mut cursor, mut is_outdated) = resolve(from, M::QUERY_VERSION, &running)?;
         let client = running.client.typed::<M>();
         let mut watch: Option<TypedWatch<M>> = None;
         loop {
@@ -46,6 +46,7 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
             let page = match response.map(&self.changes) {
                 Ok(Some(page)) => page,
                 Ok(None) => return Err(PeerError::Query("the response has no changes".into())),
+                // A watch reports this only once, and then asks once a second.
                 Err(CallError::Watch(WatchError::ReplicasFull)) => continue,
                 Err(CallError::Client(ClientError::Deadline)) => {
                     self.obstacle.send_replace(Some(Health::NoResponse));
@@ -60,11 +61,10 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
                     continue;
                 }
             };
-            // The app keeps its rows until the voters can give it new ones.
-            if is_outdated {
-                return Err(PeerError::OutdatedCursor);
-            }
-            let next = page.cursor_after(cursor);
+            // The app keeps outdated rows until the voters answer, but then loses them even if the
+            // table is empty.
+            let replaces_all = std::mem::take(&mut is_outdated);
+            let next = page.cursor_after(cursor).or(replaces_all.then_some(cursor));
             // A stale page without changes does not prove that there are none.
             if next.is_some() || watch.is_some() {
                 self.obstacle.send_if_modified(|obstacle| obstacle.take().is_some());
@@ -73,7 +73,7 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
                 cursor = next;
                 watch = watch.map(|_| client.watch((self.query)(cursor)));
                 self.events
-                    .send(Event::Data { rows: page.rows, cursor })
+                    .send(Event::Data { rows: page.rows, cursor, replaces_all })
                     .await
                     .map_err(|_| PeerError::Stopped)?;
             } else if watch.is_none() {

@@ -10,7 +10,6 @@ use outvote_node::backup::Options;
 use outvote_node::joining::Confirmation;
 use outvote_node::{NodeDir, NodeError, RebuildError, atomic_file, rebuild_state};
 use outvote_sdk::StateMachine;
-use serde_json::Value;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -62,7 +61,7 @@ impl<M: StateMachine> Peer<M> {
     /// Every voter must do this before any of them opens its peer again. Recent commands may get
     /// other results, so a state machine with a tracked table must also raise its
     /// [`QUERY_VERSION`](StateMachine::QUERY_VERSION). That tells every peer, with or without a
-    /// vote, to update, and then that its [cursor is outdated](PeerError::OutdatedCursor).
+    /// vote, to update, and its events then replace all rows.
     ///
     /// # Errors
     /// Fails if the peer is running or lacks old commands, if `QUERY_VERSION` was not raised, or if
@@ -71,39 +70,15 @@ impl<M: StateMachine> Peer<M> {
     pub async fn rebuild(directory: impl Into<PathBuf>, machine: impl Fn() -> M) -> Result<(), PeerError> {
         let dir = NodeDir::new(directory);
         let applications = [(); 2].map(|()| Box::new(machine().into_application()) as Box<dyn Application>);
-        let version = M::QUERY_VERSION;
-        blocking(move || {
-            ensure_cursors_end(&dir, version)?;
-            match rebuild_state(&dir, applications, |_, _| {}, |_| true) {
-                Ok(_) => Ok(()),
-                Err(RebuildError::Home(error)) => Err(error.into()),
-                Err(refused @ RebuildError::Refused(_)) => {
-                    Err(SetupError::Refused(Refusal::InvalidInput, refused.to_string()).into())
-                }
+        blocking(move || match rebuild_state(&dir, applications, |_, _| {}, |_| true) {
+            Ok(_) => Ok(()),
+            Err(RebuildError::Home(error)) => Err(error.into()),
+            Err(refused @ RebuildError::Refused(_)) => {
+                Err(SetupError::Refused(Refusal::InvalidInput, refused.to_string()).into())
             }
         })
         .await
     }
-}
-
-/// Fails if the last program that ran here may have given out cursors that a program with this
-/// `QUERY_VERSION` would accept.
-fn ensure_cursors_end(dir: &NodeDir, version: u16) -> Result<(), PeerError> {
-    let path = dir.root().join(ReplicaFile::Types);
-    let types: Value = match fs::read(&path).and_then(|text| Ok(serde_json::from_slice(&text)?)) {
-        Ok(types) => types,
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-        Err(source) => return Err(NodeError::Read { path, source }.into()),
-    };
-    let last = types["interface"]["query_version"].as_u64().unwrap_or(1);
-    if types["tables"].get("outvote/changes").is_none() || u64::from(version) > last {
-        return Ok(());
-    }
-    let message = format!(
-        "the state was not rebuilt, because the peers would keep their outdated rows. Raise the state \
-         machine's `QUERY_VERSION` above {last}"
-    );
-    Err(SetupError::Refused(Refusal::InvalidInput, message).into())
 }
 
 /// Runs `restore` in a directory that the app has opened on the new disk before its user chose the

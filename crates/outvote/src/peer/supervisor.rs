@@ -9,6 +9,7 @@ use crate::Health;
 use crate::single::start_checked;
 use outvote_client::{Client, Connector, SessionKey};
 use outvote_ledger::Application;
+use outvote_node::status::Standing;
 use outvote_node::{Node, NodeDir, NodeError, NodeHandle, RunningNode, Settings};
 use outvote_types::{Evidence, PublicKey};
 use std::collections::BTreeMap;
@@ -42,6 +43,8 @@ pub(super) struct State {
     pub(super) is_sending_stalled: bool,
     /// One proof against each person who has lied.
     pub(super) liars: BTreeMap<PublicKey, Evidence>,
+    /// True while this peer is a member whose key may not vote (D17, D18).
+    pub(super) has_lost_vote: bool,
     /// The proposals that this peer has yet to approve.
     pub(super) proposals: Vec<Proposal>,
     /// Set once the peer has stopped and its directory is free, with the failure if there was one.
@@ -162,6 +165,10 @@ impl Supervisor {
         let mut known = None;
         loop {
             let status = node.status();
+            let own = status.replicas.get(usize::from(status.me));
+            let is_lost = status.standing == Standing::Member && own.is_some_and(|own| own.observer);
+            self.state
+                .send_if_modified(|state| std::mem::replace(&mut state.has_lost_vote, is_lost) != is_lost);
             let current = (node.committee(), status.changes, status.evidence, status.former_evidence);
             if known.as_ref() != Some(&current) {
                 let (committee, changes, ..) = &current;

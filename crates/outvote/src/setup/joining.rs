@@ -1,35 +1,35 @@
 //! Installs a cluster's committee file in a replica directory.
 
 use super::{Refusal, SetupError, files};
+use crate::peer::Invitation;
 use outvote_node::{NodeDir, NodeError, atomic_file};
-use outvote_session::{CommitteeFile, check_parameters};
+use outvote_session::check_parameters;
 use outvote_types::{Member, Mode};
 
-/// Makes the replica in `dir` belong to the cluster with this committee file.
+/// Makes the replica in `dir` belong to the cluster with this invitation.
 ///
-/// A replica that the file lists votes as soon as it starts. Any other one waits until a member
+/// A replica that the invitation lists votes as soon as it starts. Any other one waits until a member
 /// [proposes](crate::replica::NodeHandle::propose_change) to add it. Repeating this call is
 /// harmless, also after the members or your contacts have changed.
 ///
-/// The sender of the file may be dishonest, so say what you expect. `mode` is the cluster's fault
+/// The sender may be dishonest, so say what you expect. `mode` is the cluster's fault
 /// tolerance mode. `trusted` are the members whose identities you have from their owners, because
 /// the sender could list its own keys in their place. A new cluster must have all of them, because
 /// its founder could otherwise split the group into two clusters.
 ///
 /// # Errors
-/// Fails if the file is invalid, has another mode, lists other members than it should, or belongs
+/// Fails if the invitation has another mode, lists other members than it should, or belongs
 /// to a demo or to another cluster than the directory does. The directory is then unchanged.
 pub fn join(
     dir: &NodeDir,
-    committee: &str,
+    invitation: &Invitation,
     mode: Mode,
     trusted: impl IntoIterator<Item = Member>,
 ) -> Result<(), SetupError> {
     let refused = |refusal, reason: String| {
         SetupError::Refused(refusal, format!("this replica did not join, because {reason}"))
     };
-    let (file, lineage) = CommitteeFile::parse_with_lineage(committee)
-        .map_err(|error| SetupError::Refused(Refusal::InvalidInput, error.to_string()))?;
+    let Invitation { file, lineage, .. } = invitation;
     let keys = dir.keys()?;
     let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
     let trusted: Vec<Member> = trusted.into_iter().chain([own]).collect();
@@ -79,8 +79,8 @@ pub fn join(
             return Err(refused(
                 Refusal::OtherCluster,
                 format!(
-                    "{root} belongs to another cluster. If you have called `found` again, pass the original committee \
-                 from `setup::committee_text`. Otherwise, create a directory for each cluster"
+                    "{root} belongs to another cluster. If you have called `found` again, pass the original invitation \
+                 from `setup::invitation`. Otherwise, create a directory for each cluster"
                 ),
             ));
         }
@@ -101,26 +101,28 @@ pub fn join(
             ),
         ));
     }
-    install(dir, &file, committee)
+    install(dir, invitation)
 }
 
-/// Stores the committee file `file`, whose text is `committee`. The caller has checked its members.
-pub(crate) fn install(dir: &NodeDir, file: &CommitteeFile, committee: &str) -> Result<(), SetupError> {
+/// Stores an invitation as the committee file. The caller has checked its members.
+pub(crate) fn install(dir: &NodeDir, invitation: &Invitation) -> Result<(), SetupError> {
     if !files::exists(&dir.committee())? {
-        check_parameters(&file.committee.parameters)
+        check_parameters(&invitation.file.committee.parameters)
             .map_err(|error| SetupError::Refused(Refusal::InvalidInput, error.to_string()))?;
     }
     let path = dir.committee();
-    Ok(atomic_file::replace(&path, committee.as_bytes(), 0o644)
+    Ok(atomic_file::replace(&path, invitation.text.as_bytes(), 0o644)
         .map_err(|source| NodeError::Write { path, source })?)
 }
 
-/// Returns the text of the latest committee file in `dir`, with the proofs of all membership
+/// Returns an invitation with the latest committee in `dir`, and the proofs of all membership
 /// changes. A new member passes it to [`join`]. Returns `None` if the replica has not joined yet.
 ///
 /// # Errors
-/// Fails if the file cannot be read.
-pub fn committee_text(dir: &NodeDir) -> Result<Option<String>, SetupError> {
-    let has_joined = files::exists(&dir.committee())?;
-    Ok(has_joined.then(|| files::read_committee_text(&dir.present_committee())).transpose()?)
+/// Fails if the committee file cannot be read or is invalid.
+pub fn invitation(dir: &NodeDir) -> Result<Option<Invitation>, SetupError> {
+    if !files::exists(&dir.committee())? {
+        return Ok(None);
+    }
+    files::read_committee_text(&dir.present_committee())?.parse().map(Some)
 }

@@ -1,7 +1,7 @@
 //! Found a cluster, join one, back up and restore, from your own program.
 //!
 //! The operator's commands are built on these calls. None of them prints anything or uses the
-//! network, so your program decides how identities and the committee file travel. They block on the
+//! network, so your program decides how identities and the invitation travel. They block on the
 //! disk, so call them through `spawn_blocking` while a replica runs on the same runtime.
 //!
 //! ```no_run
@@ -14,11 +14,11 @@
 //! // Every member creates a replica directory, and sends its public identity to the others.
 //! let own = NewReplica::new("ada").name("ada").open_or_create(&chat)?;
 //! let identities: Vec<PublicIdentity> = exchange(own);
-//! // One member founds the cluster, and sends the committee file to the others.
-//! let committee = NewCluster::new(&identities).found(&chat)?;
+//! // One member founds the cluster, and sends the invitation to the others.
+//! let invitation = NewCluster::new(&identities).found(&chat)?;
 //! // Every member joins, and then starts its replica.
 //! let dir = NodeDir::new("ada");
-//! setup::join(&dir, &committee, Mode::Byzantine, identities.iter().map(PublicIdentity::member))?;
+//! setup::join(&dir, &invitation, Mode::Byzantine, identities.iter().map(PublicIdentity::member))?;
 //! let node = Node::open(dir, chat)?;
 //! # Ok(()) }
 //! ```
@@ -44,7 +44,7 @@ pub use backup::{BackupSummary, back_up};
 pub use error::{Refusal, SetupError};
 pub use identity::PublicIdentity;
 pub(crate) use joining::install;
-pub use joining::{committee_text, join};
+pub use joining::{invitation, join};
 pub use new_cluster::NewCluster;
 pub use new_replica::NewReplica;
 pub use restore::Restore;

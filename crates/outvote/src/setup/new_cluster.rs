@@ -2,6 +2,7 @@
 
 use super::{PublicIdentity, Refusal, SetupError};
 use crate::cluster::salt;
+use crate::peer::Invitation;
 use outvote_ledger::{Application, InitialState};
 use outvote_session::{CommitteeFile, MemberEntry};
 use outvote_types::{Mode, Parameters, salt_with_rules_version};
@@ -39,18 +40,18 @@ impl NewCluster {
         Self { parameters, ..self }
     }
 
-    /// Returns the text of the committee file, which every member passes to [`join`](super::join).
+    /// Returns the invitation, which every member passes to [`join`](super::join).
     /// Each call founds another cluster, so only one member calls this, and only once.
     ///
     /// The cluster starts with the newest rules version that all members support.
     ///
     /// # Errors
     /// Fails if the mode needs more members, or if two members share a key or an address.
-    pub fn found(self, application: &dyn Application) -> Result<String, SetupError> {
-        self.found_with(&InitialState::of(application))
+    pub fn found(self, application: &dyn Application) -> Result<Invitation, SetupError> {
+        self.found_with(&InitialState::of(application))?.parse()
     }
 
-    /// Like `found`, for an application with this initial state.
+    /// Like `found`, for an application with this initial state. Returns the invitation's text.
     ///
     /// # Errors
     /// See [`NewCluster::found`].

@@ -18,7 +18,9 @@ async fn a_committee_without_checkpoints_is_refused_by_a_join_and_by_a_first_sta
     let (ben, _) = NodeDir::init(folder.path().join("ben"), any, any).unwrap();
 
     let trusted = file.committee.members.iter().copied();
-    let refused = setup::join(&ben, &file.to_toml(), Mode::Federated, trusted).unwrap_err().to_string();
+    let refused = setup::join(&ben, &file.to_toml().parse().unwrap(), Mode::Federated, trusted)
+        .unwrap_err()
+        .to_string();
     assert!(refused.contains("checkpoint_interval") && !ben.committee().exists(), "{refused}");
 
     let keys = ben.keys().unwrap();

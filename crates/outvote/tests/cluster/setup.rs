@@ -4,6 +4,7 @@ use crate::feed::{Notes, load, next};
 use crate::support::until;
 use outvote::committee::Member;
 use outvote::membership::MembershipChangeRequest;
+use outvote::peer::Invitation;
 use outvote::prelude::*;
 use outvote::replica::{Feed, FeedError, Node, NodeDir, NodeHandle, RunningNode};
 use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity, Refusal, Restore, SetupError};
@@ -28,30 +29,29 @@ fn assert_refused<T: Debug>(result: Result<T, SetupError>, reason: &str) {
     assert!(matches!(&result, Err(SetupError::Refused(_, text)) if text.contains(reason)), "{result:?}");
 }
 
+fn create(root: &TempDir, id: u8) -> Result<PublicIdentity, SetupError> {
+    let name = format!("peer-{id}");
+    NewReplica::new(root.path().join(&name)).name(name).link_key(peer_key(id)).open_or_create(&notes())
+}
+
 /// Replicas that have founded a cluster, but do not run yet.
 struct Group {
     root: TempDir,
     network: MemoryTransport,
     identities: Vec<PublicIdentity>,
     mode: Mode,
-    committee: String,
+    committee: Invitation,
 }
 
 impl Group {
     fn found(count: u8, mode: Mode) -> Self {
         outvote_testkit::raise_open_file_limit();
         let root = tempfile::tempdir().unwrap();
-        let mut group = Self {
-            root,
-            network: MemoryTransport::new(),
-            identities: Vec::new(),
-            mode,
-            committee: String::new(),
-        };
         // The identities travel as text.
-        group.identities =
-            (0..count).map(|id| group.create(id).unwrap().to_string().parse().unwrap()).collect();
-        group.committee = NewCluster::new(&group.identities).mode(mode).found(&notes()).unwrap();
+        let identities: Vec<PublicIdentity> =
+            (0..count).map(|id| create(&root, id).unwrap().to_string().parse().unwrap()).collect();
+        let committee = NewCluster::new(&identities).mode(mode).found(&notes()).unwrap();
+        let group = Self { root, network: MemoryTransport::new(), identities, mode, committee };
         for id in 0..count {
             setup::join(&group.dir(id), &group.committee, group.mode, group.members()).unwrap();
         }
@@ -63,10 +63,7 @@ impl Group {
     }
 
     fn create(&self, id: u8) -> Result<PublicIdentity, SetupError> {
-        NewReplica::new(self.dir(id).root())
-            .name(format!("peer-{id}"))
-            .link_key(peer_key(id))
-            .open_or_create(&notes())
+        create(&self.root, id)
     }
 
     fn members(&self) -> Vec<Member> {
@@ -169,24 +166,24 @@ fn a_replica_joins_only_one_cluster_and_only_with_the_expected_mode_and_members(
         setup::join(&newcomer, &group.committee, group.mode, group.members().into_iter().take(2)),
         "member 2",
     );
-    assert_refused(
-        setup::join(&newcomer, &group.committee[..200], group.mode, group.members()),
-        "committee file",
-    );
+    assert_refused(group.committee.to_string()[..200].parse::<Invitation>(), "committee file");
     assert_refused(setup::join(&newcomer, &group.committee, Mode::Byzantine, group.members()), "mode");
-    let mut demo = CommitteeFile::parse(&group.committee).unwrap();
+    let mut demo = CommitteeFile::parse(&group.committee.to_string()).unwrap();
     demo.committee.demo = true;
-    assert_refused(setup::join(&newcomer, &demo.to_toml(), group.mode, group.members()), "demo");
+    assert_refused(
+        setup::join(&newcomer, &demo.to_toml().parse().unwrap(), group.mode, group.members()),
+        "demo",
+    );
     // A founder must not be able to give different parts of the group different clusters.
     let part = [group.create(3).unwrap(), group.identities[0].clone()];
     let split = NewCluster::new(&part).mode(group.mode).found(&notes()).unwrap();
     let refused = setup::join(&newcomer, &split, group.mode, group.members());
     assert!(matches!(refused, Err(SetupError::Refused(Refusal::MissingMember(_), _))), "{refused:?}");
-    assert_eq!(setup::committee_text(&newcomer).unwrap(), None);
+    assert_eq!(setup::invitation(&newcomer).unwrap(), None);
 
     let second = NewCluster::new(&group.identities).mode(Mode::Federated).found(&notes()).unwrap();
     assert_refused(setup::join(&group.dir(0), &second, group.mode, group.members()), "another cluster");
-    assert_eq!(setup::committee_text(&group.dir(0)).unwrap(), Some(group.committee));
+    assert_eq!(setup::invitation(&group.dir(0)).unwrap(), Some(group.committee));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -197,7 +194,7 @@ async fn a_link_key_that_is_reused_with_an_empty_directory_cannot_vote() {
     assert_ne!(group.create(3).unwrap().member().consensus_key, group.members()[3].consensus_key);
     assert_refused(setup::join(&dir, &group.committee, group.mode, group.members()), "restore a backup");
     // Nor does it help to install the committee file by hand.
-    fs::write(dir.committee(), &group.committee).unwrap();
+    fs::write(dir.committee(), group.committee.to_string()).unwrap();
     let node =
         Node::open(dir, notes()).unwrap().transport(group.network.for_replica(peer_key(3).public_key()));
     let refused = node.start().await.map(drop);
@@ -211,7 +208,7 @@ async fn a_fifth_peer_joins_a_running_cluster() {
     let mut nodes = group.start_all().await;
     write(&nodes[0], "early").await;
     let newcomer = group.create(4).unwrap();
-    let committee = setup::committee_text(&group.dir(0)).unwrap().unwrap();
+    let committee = setup::invitation(&group.dir(0)).unwrap().unwrap();
     setup::join(&group.dir(4), &committee, group.mode, group.members()).unwrap();
     nodes.push(group.start(4).await);
     assert_eq!(next(&mut Feed::new(nodes[4].handle(), Cursor::START)).await, Err(FeedError::NotAMember));
@@ -230,8 +227,8 @@ async fn a_fifth_peer_joins_a_running_cluster() {
 
     // The founders' file does not replace the later one.
     setup::join(&group.dir(0), &group.committee, group.mode, group.members()).unwrap();
-    let latest = setup::committee_text(&group.dir(0)).unwrap().unwrap();
-    assert_eq!(CommitteeFile::parse(&latest).unwrap().committee.members[4], newcomer.member());
+    let latest = setup::invitation(&group.dir(0)).unwrap().unwrap();
+    assert_eq!(CommitteeFile::parse(&latest.to_string()).unwrap().committee.members[4], newcomer.member());
     stop(nodes).await;
 }
 

@@ -54,8 +54,8 @@ impl<K: Key, V: Codec> Table<K, V> {
     /// the key of a removed row stays there.
     ///
     /// If the table already has rows, add a command that inserts each of them again, in any order
-    /// and in as many batches as you like. Queries fail until the record has every row. Never
-    /// remove `tracked()` again, because the record would lack the writes from then on.
+    /// and in as many batches as you like. Queries fail until the record has every row. A replica
+    /// refuses a program that removes `tracked()` again, because the record would lack its writes.
     #[must_use]
     pub const fn tracked(mut self) -> Self {
         self.is_tracked = true;

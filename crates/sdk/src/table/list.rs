@@ -28,6 +28,7 @@ impl TableList {
         let former = former.map(|(until, format)| (*until, tracer.trace(format().probe))).collect();
         let mut shape = TableShape::new(K::key_shape().0, value, tracer.types);
         shape.former = former;
+        shape.is_tracked = table.is_tracked;
         self.tables.push((table.name(), shape));
         if table.is_tracked && !self.tables.iter().any(|(name, _)| *name == CHANGES.name()) {
             self.add(CHANGES).add(REVISIONS).add(SCANS);

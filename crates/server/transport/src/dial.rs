@@ -120,6 +120,9 @@ pub(crate) fn explain(
             TransportError::Refused { address, ours: key_text(ours), why: format!("{alert:?}") }
         }
         Some(other) => TransportError::NotOurs { address, why: other.to_string() },
-        None => TransportError::NotOurs { address, why: error.to_string() },
+        None if error.kind() == io::ErrorKind::InvalidData => {
+            TransportError::NotOurs { address, why: error.to_string() }
+        }
+        None => TransportError::Interrupted { address, source: error },
     }
 }

@@ -1,5 +1,6 @@
 //! Transport errors, with messages that tell the operator how to fix the problem.
 
+use crate::key_address::shown;
 use crate::wire_version::VersionMismatch;
 use outvote_types::{PublicKey, ReplicaId};
 use std::io;
@@ -30,9 +31,10 @@ pub enum TransportError {
     },
     /// No connection could be established.
     #[error(
-        "cannot reach {address}: {source}; check that the replica is running, that the address is still \
+        "cannot reach {}: {source}; check that the replica is running, that the address is still \
          correct, and that no firewall blocks the port. With your own transport, check that `open` \
-         knows this replica's link key"
+         knows this replica's link key",
+        shown(.address)
     )]
     Unreachable {
         /// The dialled address.
@@ -42,8 +44,9 @@ pub enum TransportError {
     },
     /// The handshake timed out.
     #[error(
-        "{address} did not finish the handshake within {limit_ms} ms: it is frozen, or it is not an \
-         Outvote replica"
+        "{} did not finish the handshake within {limit_ms} ms. It may be starting, stopping or \
+         overloaded. If this persists, check that it is an Outvote replica that has joined the cluster",
+        shown(.address)
     )]
     Deadline {
         /// The dialled address.
@@ -53,10 +56,11 @@ pub enum TransportError {
     },
     /// The server has a different link key than expected.
     #[error(
-        "{address} presented the link key {found}, but the committee file has link_key {expected} for \
+        "{} presented the link key {found}, but the committee file has link_key {expected} for \
          it: the address belongs to another replica or cluster, or the connection is being \
          intercepted; compare the committee files. This is expected while a new machine waits to take \
-         over that address"
+         over that address",
+        shown(.address)
     )]
     WrongKey {
         /// The dialled address.
@@ -68,8 +72,9 @@ pub enum TransportError {
     },
     /// The peer rejected this node's link key.
     #[error(
-        "{address} refused this node's link key {ours}: {why}; compare the committee files of both \
-         nodes, and check the link key in this node's directory"
+        "{} refused this node's link key {ours}: {why}; compare the committee files of both \
+         nodes, and check the link key in this node's directory",
+        shown(.address)
     )]
     Refused {
         /// The dialled address.
@@ -82,7 +87,8 @@ pub enum TransportError {
     /// The peer accepted the key but rejected the greeting, for example because its committee
     /// differs.
     #[error(
-        "{address} rejected this node: {why}; compare the committee files and the versions of both nodes"
+        "{} rejected this node: {why}; compare the committee files and the versions of both nodes",
+        shown(.address)
     )]
     TurnedAway {
         /// The dialled address.
@@ -91,7 +97,7 @@ pub enum TransportError {
         why: String,
     },
     /// The replica has proved its key, but has another wire version than this client (M18).
-    #[error("{address} {}", .mismatch.describe())]
+    #[error("{} {}", shown(.address), .mismatch.describe())]
     OtherVersion {
         /// The dialled address.
         address: String,
@@ -111,11 +117,25 @@ pub enum TransportError {
     /// An older process is running with this node's key.
     #[error("another process with this node's keys is running, and started before this one (D27)")]
     WeRunTwice,
+    /// The connection ended before the handshake did.
+    #[error(
+        "{} ended the connection during the handshake, as a replica does while it stops or starts: \
+         {source}. If this persists, check the port. With your own transport, check that the accepting \
+         side reads exactly your own greeting before it passes the stream on",
+        shown(.address)
+    )]
+    Interrupted {
+        /// The dialled address.
+        address: String,
+        /// The stream's error.
+        source: io::Error,
+    },
     /// The server does not speak the Outvote protocol.
     #[error(
-        "{address} does not speak Outvote's protocol: {why}; check that the port is correct and that the \
+        "{} does not speak Outvote's protocol: {why}; check that the port is correct and that the \
          versions match. With your own transport, check that the accepting side reads exactly your own \
-         greeting before it passes the stream on"
+         greeting before it passes the stream on",
+        shown(.address)
     )]
     NotOurs {
         /// The dialled address.
@@ -161,7 +181,10 @@ impl TransportError {
 
     /// Whether the other end was reached, and ended or rejected the handshake.
     pub(crate) const fn is_rejection(&self) -> bool {
-        matches!(self, Self::Refused { .. } | Self::TurnedAway { .. } | Self::NotOurs { .. })
+        matches!(
+            self,
+            Self::Refused { .. } | Self::TurnedAway { .. } | Self::Interrupted { .. } | Self::NotOurs { .. }
+        )
     }
 }
 

@@ -9,6 +9,8 @@ const PORT: u16 = 4100;
 /// The base32 alphabet of RFC 4648, in lower case.
 const LETTERS: &[u8; 32] = b"abcdefghijklmnopqrstuvwxyz234567";
 const KEY_LETTERS: usize = 52;
+/// The hexadecimal digits with which a message names a person's key.
+const OWNER_DIGITS: usize = 8;
 
 /// Returns the address of a replica that has no public host name or IP address.
 #[must_use]
@@ -40,6 +42,13 @@ pub fn key_in_address(address: &str) -> Option<PublicKey> {
 /// Returns true if the host lies in the domain of key addresses, even if its key is malformed.
 pub(crate) fn is_reserved(address: &str) -> bool {
     label(address).is_some()
+}
+
+/// Returns the text for an address in a message. A `Peer`'s address consists of its owner's key and
+/// a signature, so the start of that key stands for it.
+pub(crate) fn shown(address: &str) -> String {
+    let owner = label(address).and_then(|label| label.split_once('.')?.0.get(..OWNER_DIGITS));
+    owner.map_or_else(|| address.into(), |owner| format!("the peer {owner}"))
 }
 
 fn label(address: &str) -> Option<&str> {

@@ -1,13 +1,14 @@
 //! The app's SQLite database, from which it displays the conversation.
 
 use crate::{Result, network::Key};
+use outvote::{Cursor, PublicKey};
 use rusqlite::{Connection, params};
 use std::path::Path;
 
 /// The time at which a message was written, and its author.
 pub(super) type Id = (i64, Key);
 /// A message's new text, or `None` if its author has deleted it.
-pub(super) type Change = (Id, Option<String>);
+pub(super) type Change = ((i64, PublicKey), Option<String>);
 
 pub(super) struct History(Connection);
 
@@ -16,21 +17,25 @@ impl History {
         let database = Connection::open(directory.join("history.sqlite"))?;
         database.execute_batch(
             "PRAGMA journal_mode = WAL;
-             CREATE TABLE IF NOT EXISTS cursor (id PRIMARY KEY, text);
-             CREATE TABLE IF NOT EXISTS messages (time, author, text, PRIMARY KEY (time, author));",
+             CREATE TABLE IF NOT EXISTS messages (time, author, text, PRIMARY KEY (time, author));
+             CREATE TABLE IF NOT EXISTS old AS SELECT time, author FROM messages;
+             CREATE TABLE IF NOT EXISTS cursor (id PRIMARY KEY, text);",
         )?;
         Ok(Self(database))
     }
 
-    pub(super) fn cursor(&self) -> Result<outvote::Cursor> {
+    pub(super) fn cursor(&self) -> Result<Cursor> {
         let text: Option<String> = self.0.query_row("SELECT max(text) FROM cursor", (), |row| row.get(0))?;
         Ok(text.map(|text| text.parse()).transpose()?.unwrap_or_default())
     }
 
-    pub(super) fn apply(&mut self, changes: Vec<Change>, cursor: outvote::Cursor) -> Result<()> {
+    pub(super) fn apply(&mut self, changes: Vec<Change>, cursor: Cursor, replaces_all: bool) -> Result<()> {
         let transaction = self.0.transaction()?;
+        if replaces_all {
+            transaction.execute("DELETE FROM messages WHERE (time, author) NOT IN old", ())?;
+        }
         transaction.execute("REPLACE INTO cursor VALUES (0, ?)", [cursor.to_string()])?;
-        for ((time, author), text) in changes {
+        for ((time, PublicKey(author)), text) in changes {
             transaction.execute("REPLACE INTO messages VALUES (?, ?, ?)", params![time, author, text])?;
         }
         Ok(transaction.commit()?)

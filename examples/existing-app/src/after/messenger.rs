@@ -1,11 +1,12 @@
 //! One user's messenger.
 
-use super::{history::History, rules::Chat};
+use super::history::History;
 use crate::network::{self, Key, Stream};
 use crate::{Result, Screen, spawn};
 use iroh::Endpoint;
 use iroh::protocol::Router;
-use outvote::peer::{self, Event, Peer};
+use outvote::peer::{self, Event, Events, Invitation, OwnRows, Peer, Write};
+use outvote::{KeyPair, PublicKey};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use tokio::sync::mpsc;
@@ -18,7 +19,8 @@ enum Notice {
 pub(super) struct Messenger {
     friends: Vec<Key>,
     router: Router,
-    pub(super) peer: Peer<Chat>,
+    directory: std::path::PathBuf,
+    pub(super) peer: Peer<OwnRows<i64, String>>,
 }
 
 impl Messenger {
@@ -28,13 +30,23 @@ impl Messenger {
         let (listener, notices) = network::listen(&friends);
         let router = Router::builder(endpoint.clone()).accept(network::PROTOCOL, listener);
         let (listener, streams) = network::listen(&friends);
-        let key = outvote::KeyPair::from_seed(endpoint.secret_key().to_bytes());
+        let key = KeyPair::from_seed(endpoint.secret_key().to_bytes());
         let transport = peer::transport(move |to| network::connect(endpoint.clone(), to, b"votes"), streams);
-        let peer = Peer::open(directory.join("outvote"), Chat, key, transport).await?;
+        let peer = Peer::open(directory.join("outvote"), OwnRows::new("messages"), key, transport).await?;
+        let events = peer.events(history.cursor()?);
         spawn(receive(notices, screen.clone()));
-        let reader = peer.clone();
-        crate::spawn_blocking(move || follow(&reader, &screen, history));
-        Ok(Self { friends, router: router.accept(b"votes", listener).spawn(), peer })
+        crate::spawn_blocking(move || follow(events, &screen, history));
+        let router = router.accept(b"votes", listener).spawn();
+        Ok(Self { friends, router, directory: directory.into(), peer })
+    }
+
+    pub(super) async fn join(&self, invitation: &Invitation) -> Result<()> {
+        let old = tokio::task::block_in_place(|| History::open(&self.directory)?.messages())?;
+        self.peer.join(invitation, self.friends.iter().copied().map(PublicKey)).await?;
+        for ((time, _), text) in old.into_iter().filter(|((_, author), _)| *author == self.peer.key().0) {
+            self.write(time, Some(text)).await?;
+        }
+        Ok(())
     }
 
     pub(super) async fn start_typing(&self) -> Result<()> {
@@ -43,7 +55,7 @@ impl Messenger {
 
     /// Writes, edits or deletes this user's message of that time.
     pub(super) async fn write(&self, time: i64, text: Option<String>) -> Result<()> {
-        Ok(self.peer.send(vec![(time, text)]).await?)
+        Ok(self.peer.send(Write::Rows(vec![(time, text)])).await?)
     }
 
     pub(super) async fn stop(self) -> Result<()> {
@@ -52,15 +64,11 @@ impl Messenger {
     }
 }
 
-fn follow(peer: &Peer<Chat>, screen: &Screen, mut history: History) -> Result<()> {
-    let mut events = peer.events(history.cursor()?);
+fn follow(mut events: Events<(i64, PublicKey), String>, screen: &Screen, mut history: History) -> Result<()> {
     while let Some(event) = events.blocking_next() {
         match event {
-            Event::Data { rows, cursor } => history.apply(rows, cursor)?,
-            Event::Health(health) => screen.show(health.describe(|who| screen.name(&who.0))),
-            Event::Liar { who, .. } => screen.show(format!("{} has lied", screen.name(&who.0))),
-            Event::Proposal(change) => screen.show(format!("proposed: {change:?}")),
-            Event::Failed(error) => return Err(error.into()),
+            Event::Data { rows, cursor, replaces_all } => history.apply(rows, cursor, replaces_all)?,
+            news => screen.show(news.describe(|who| screen.name(&who.0))),
         }
     }
     Ok(())

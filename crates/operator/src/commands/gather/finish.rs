@@ -29,7 +29,7 @@ pub(super) fn describe_progress(change: &ChangeStatus, delay: &RemedyDelay) -> S
             short(&id.to_hex())
         );
     }
-    let remedy = delay.sentence(obstacle, remedy, Instant::now());
+    let remedy = delay.sentence(*obstacle, remedy, Instant::now());
     format!("Waiting: {waits_for}.{remedy}")
 }
 

@@ -241,7 +241,7 @@ impl ReplicaDir {
         relays::offer_public_relays(options, &self.home)?;
         let founder = PublicIdentity::of(self.identity()?, hooks.newest_rules());
         let text = NewCluster::new(&[founder]).mode(Mode::Federated).found_with(&hooks.initial_state())?;
-        Ok(setup::join(&self.home, &text, Mode::Federated, [])?)
+        Ok(setup::join(&self.home, &text.parse()?, Mode::Federated, [])?)
     }
 
     fn token_path(&self) -> PathBuf {
@@ -261,7 +261,7 @@ impl ReplicaDir {
         }
         // The owner confirms the members and the mode later, before this replica consents.
         let present = CommitteeFile::parse(committee).map_err(Failure::failed)?.committee;
-        setup::join(&self.home, committee, present.mode, present.members.iter().copied())?;
+        setup::join(&self.home, &committee.parse()?, present.mode, present.members.iter().copied())?;
         files::replace(&self.token_path(), token.to_text().as_bytes())
     }
 

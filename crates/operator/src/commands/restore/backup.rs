@@ -42,9 +42,9 @@ pub(super) fn describe_age(summary: &backup::Summary) -> String {
 
 /// Copies the latest committee to `config`, so that a backup of that directory names every member.
 pub(in crate::commands) fn install_latest_committee(home: &NodeDir) {
-    if let Ok(Some(text)) = setup::committee_text(home) {
+    if let Ok(Some(latest)) = setup::invitation(home) {
         // The replica does not need this, and `config` may be read-only.
-        let _ = files::replace_public(&home.committee(), text.as_bytes());
+        let _ = files::replace_public(&home.committee(), latest.to_string().as_bytes());
     }
 }
 

@@ -7,6 +7,7 @@ use crate::common::output::{Output, line, note};
 use crate::common::remedy_delay::RemedyDelay;
 use crate::hooks::Hooks;
 use crate::membership::short;
+use outvote::replica::status::ChangeObstacle;
 use outvote::replica::status::ChangeStatus;
 use outvote::{NodeDir, NodeHandle};
 use outvote_crypto::KeyPair;
@@ -73,17 +74,17 @@ fn describe(handle: &NodeHandle, key: &str, delay: &RemedyDelay) -> String {
     if approved_by.len() >= *needed {
         return format!("The other replicas have approved the new keys. Waiting: {waits_for}.");
     }
-    match come.first().filter(|new| !new.obstacle.is_empty()) {
-        Some(new) if new.obstacle == "cannot-reach-members" => {
+    match come.first().filter(|new| new.obstacle != ChangeObstacle::None) {
+        Some(new) if new.obstacle == ChangeObstacle::CannotReachMembers => {
             let remedy = "This replica can rejoin only while a quorum is running. If too many replicas are gone for \
                 good, stop this command and start a successor cluster instead, as `outvote doctor` explains";
-            format!("Waiting: {}.{}", new.waits_for, delay.sentence(&new.obstacle, remedy, Instant::now()))
+            format!("Waiting: {}.{}", new.waits_for, delay.sentence(new.obstacle, remedy, Instant::now()))
         }
         Some(new) => {
             format!(
                 "Waiting: {}.{}",
                 new.waits_for,
-                delay.sentence(&new.obstacle, &new.remedy, Instant::now())
+                delay.sentence(new.obstacle, &new.remedy, Instant::now())
             )
         }
         None => format!(

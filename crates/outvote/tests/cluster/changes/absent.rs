@@ -5,6 +5,7 @@ use super::fleet::{Fleet, copy_folder};
 use crate::support::Counter;
 use outvote::committee::ReplicaId;
 use outvote::membership::Learner;
+use outvote::replica::status::ChangeObstacle;
 use outvote::{Cluster, Mode, Node, NodeDir};
 
 // H19, H20, H25: the replica knows none of the current members, so they contact it.
@@ -79,7 +80,11 @@ async fn a_learner_that_computes_a_different_state_does_not_consent() {
         let executed = *fleet.handle(0).last_executed().borrow();
         fleet.until("it copies", || *other.handle().last_executed().borrow() >= executed).await;
     }
-    fleet.until("the members say why", || fleet.report(0).changes[0].obstacle == "different-state").await;
+    fleet
+        .until("the members say why", || {
+            fleet.report(0).changes[0].obstacle == ChangeObstacle::DifferentState
+        })
+        .await;
     assert_eq!((other.handle().changes()[0].come[0].consented, fleet.report(0).epoch), (false, 0));
     other.stop().await;
     std::fs::remove_file(fleet.data(new).join("state.redb")).unwrap();

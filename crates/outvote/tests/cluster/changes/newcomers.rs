@@ -4,7 +4,7 @@ use super::fleet::{Fleet, Journal};
 use outvote::application::Logic;
 use outvote::committee::{Member, ReplicaId};
 use outvote::membership::{ChangeRejection, Learner, MembershipChangeRequest, Operator};
-use outvote::replica::status::Standing;
+use outvote::replica::status::{ChangeObstacle, Standing};
 use outvote::{
     Answer, Application, Cluster, Context, KeyPair, Mode, Node, NodeDir, StateReader, StateWriter,
 };
@@ -18,10 +18,11 @@ fn home(fleet: &Fleet, machine: u16) -> NodeDir {
 }
 
 /// Waits until each of these machines reports this obstacle to the approved change.
-async fn until_obstacle(fleet: &Fleet, machines: &[u16], code: &str) {
-    let reports =
-        |machine: &u16| fleet.report(*machine).changes.first().is_some_and(|change| change.obstacle == code);
-    fleet.until(&format!("{machines:?} report {code}"), || machines.iter().all(reports)).await;
+async fn until_obstacle(fleet: &Fleet, machines: &[u16], obstacle: ChangeObstacle) {
+    let reports = |machine: &u16| {
+        fleet.report(*machine).changes.first().is_some_and(|change| change.obstacle == obstacle)
+    };
+    fleet.until(&format!("{machines:?} report {obstacle:?}"), || machines.iter().all(reports)).await;
 }
 
 // H3, H6, H21, H25
@@ -44,8 +45,8 @@ async fn a_new_machine_with_a_wrong_address_replaces_nobody_until_it_is_correcte
 
     // The proposer has the right address, but the one that the machine signs itself counts.
     let epoch = fleet.agree(None, &[3], vec![newcomer.clone()]).await;
-    until_obstacle(&fleet, &[0, 1, 2, 3], "unreachable").await;
-    until_obstacle(&fleet, &[new], "few-members-reach-it").await;
+    until_obstacle(&fleet, &[0, 1, 2, 3], ChangeObstacle::Unreachable).await;
+    until_obstacle(&fleet, &[new], ChangeObstacle::FewMembersReachIt).await;
     // Without this consent, not even a lying leader could order the change.
     assert!(!fleet.handle(new).changes()[0].come[0].consented);
 
@@ -58,7 +59,7 @@ async fn a_new_machine_with_a_wrong_address_replaces_nobody_until_it_is_correcte
 
     home(&fleet, new).note_address(&taken, "", "").unwrap();
     fleet.restart(new).await;
-    until_obstacle(&fleet, &[0, 1, 2, 3], "wrong-machine").await;
+    until_obstacle(&fleet, &[0, 1, 2, 3], ChangeObstacle::WrongMachine).await;
     assert_eq!((fleet.report(0).epoch, key.exists()), (0, true));
 
     fleet
@@ -91,7 +92,7 @@ async fn a_new_machine_that_consented_and_then_stopped_replaces_nobody() {
     let is_missed = |machine| !fleet.handle(machine).changes()[0].come[0].reached;
     fleet.until("it is missed", || (0..3).all(is_missed)).await;
     fleet.handle(1).approve_change(id).unwrap();
-    until_obstacle(&fleet, &[0, 1, 2], "unreachable").await;
+    until_obstacle(&fleet, &[0, 1, 2], ChangeObstacle::Unreachable).await;
 
     // Its copy was on disk when it consented, so it has the state without any member running.
     for machine in 0..3 {
@@ -158,7 +159,7 @@ async fn a_new_machine_with_an_emptied_data_directory_is_told_to_start_over() {
     std::fs::remove_dir_all(fleet.data(new)).unwrap();
     fleet.restart(new).await;
     fleet.agree(None, &[], vec![newcomer]).await;
-    until_obstacle(&fleet, &[0, new], "lost-voting-state").await;
+    until_obstacle(&fleet, &[0, new], ChangeObstacle::LostVotingState).await;
     assert!(fleet.report(0).changes[0].remedy.contains("outvote init"));
     fleet.cluster.stop().await;
 }
@@ -205,7 +206,7 @@ async fn members_keep_the_blocks_that_a_slow_new_machine_needs() {
     let node = Node::open(home(&fleet, new), slow.clone()).unwrap().start().await.unwrap();
     let epoch = fleet.agree(None, &[], vec![newcomer]).await;
     fleet.until("it begins to copy", || slow.applied.load(Ordering::SeqCst) > 0).await;
-    until_obstacle(&fleet, &[0], "copying").await;
+    until_obstacle(&fleet, &[0], ChangeObstacle::Copying).await;
     fleet.write(60).await;
     slow.is_released.store(true, Ordering::SeqCst);
     let has_joined =

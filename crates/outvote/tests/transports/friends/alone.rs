@@ -3,7 +3,7 @@
 use super::app::{Chat, Command, FIRST, Friends, key_pair};
 use super::reading::next;
 use outvote::Snapshot;
-use outvote::peer::{Event, GroupKind, PeerError};
+use outvote::peer::{Event, GroupKind, OwnRows, Write};
 use outvote::prelude::*;
 use outvote::replica::start_single;
 use std::fs;
@@ -51,6 +51,19 @@ async fn a_queued_command_is_on_disk_and_is_executed_once_after_a_restart() {
     peer.stop().await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_pending_command_that_this_program_cannot_decode_is_listed_as_an_error() {
+    let friends = Friends::new(GroupKind::CrashTolerant);
+    let older = friends.open(0, OwnRows::<u8, u8>::new("rows")).await;
+    older.queue(Write::Rows(vec![(1, Some(1))])).await.unwrap();
+    older.queue(Write::Rows(Vec::new())).await.unwrap();
+    older.stop().await;
+    let newer = friends.open(0, OwnRows::<u8, u64>::new("rows")).await;
+    let pending = newer.pending().await.unwrap();
+    assert!(matches!(pending[..], [Err(_), Ok(_)]), "{pending:?}");
+    newer.stop().await;
+}
+
 /// Keeps a total, which the program with `is_wrong` computes wrongly.
 struct Sum<const QUERY_VERSION: u16> {
     is_wrong: bool,
@@ -87,12 +100,13 @@ impl<const QUERY_VERSION: u16> StateMachine for Sum<QUERY_VERSION> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rebuild_corrects_the_rows_and_like_a_successor_ends_the_earlier_cursors() {
+async fn a_rebuild_corrects_the_rows_and_like_a_successor_makes_the_stream_replace_them() {
     let root = tempfile::tempdir().unwrap();
     let rebuild = || Peer::rebuild(root.path(), || Sum::<2> { is_wrong: false });
     let peer = Peer::open_alone(root.path(), Sum::<1> { is_wrong: true }, key_pair(0)).await.unwrap();
     peer.send(10).await.unwrap();
-    let Some(Event::Data { rows, cursor }) = next(&mut peer.events(Cursor::START)).await else {
+    let Some(Event::Data { rows, cursor, replaces_all: false }) = next(&mut peer.events(Cursor::START)).await
+    else {
         panic!("no data")
     };
     assert_eq!(rows, [((), Some(11))]);
@@ -105,10 +119,19 @@ async fn a_rebuild_corrects_the_rows_and_like_a_successor_ends_the_earlier_curso
     rebuild().await.unwrap();
 
     let peer = Peer::open_alone(root.path(), Sum::<2> { is_wrong: false }, key_pair(0)).await.unwrap();
-    let ended = next(&mut peer.events(cursor)).await;
-    assert!(matches!(ended, Some(Event::Failed(PeerError::OutdatedCursor))), "{ended:?}");
+    let mut events = peer.events(cursor);
+    let first = next(&mut events).await;
+    let Some(Event::Data { rows, replaces_all: true, .. }) = first else { panic!("{first:?}") };
+    // The first page may be stale, and the stream then continues with the corrected row.
+    if rows.is_empty() {
+        assert!(
+            matches!(next(&mut events).await, Some(Event::Data { rows, .. }) if rows == [((), Some(10))])
+        );
+    } else {
+        assert_eq!(rows, [((), Some(10))]);
+    }
     peer.send(5).await.unwrap();
-    let Some(Event::Data { rows, cursor }) = next(&mut peer.events(Cursor::START)).await else {
+    let Some(Event::Data { rows, cursor, replaces_all: false }) = next(&mut events).await else {
         panic!("no data")
     };
     assert_eq!(rows, [((), Some(15))]);
@@ -122,7 +145,10 @@ async fn a_rebuild_corrects_the_rows_and_like_a_successor_ends_the_earlier_curso
     snapshot.restore_single(&successor).unwrap();
     start_single(&successor, machine().into_application()).await.unwrap().stop().await;
     let peer = Peer::open_alone(&successor, machine(), key_pair(0)).await.unwrap();
-    let ended = next(&mut peer.events(cursor)).await;
-    assert!(matches!(ended, Some(Event::Failed(PeerError::OutdatedCursor))), "{ended:?}");
+    let first = next(&mut peer.events(cursor)).await;
+    assert!(
+        matches!(&first, Some(Event::Data { rows, replaces_all: true, .. }) if *rows == [((), Some(15))]),
+        "{first:?}"
+    );
     peer.stop().await;
 }

@@ -84,6 +84,7 @@ pub(super) struct Screen {
     pub(super) cursor: Cursor,
     pub(super) health: Option<Health>,
     pub(super) liars: Vec<PublicKey>,
+    pub(super) has_lost_vote: bool,
     pub(super) proposals: Vec<Proposal>,
 }
 
@@ -91,7 +92,10 @@ async fn show(mut events: Events<u64, String>, screen: Arc<Mutex<Screen>>) {
     while let Some(event) = events.next().await {
         let mut screen = screen.lock().unwrap();
         match event {
-            Event::Data { rows, cursor } => {
+            Event::Data { rows, cursor, replaces_all } => {
+                if replaces_all {
+                    screen.rows.clear();
+                }
                 for (id, text) in rows {
                     match text {
                         Some(text) => screen.rows.insert(id, text),
@@ -102,6 +106,7 @@ async fn show(mut events: Events<u64, String>, screen: Arc<Mutex<Screen>>) {
             }
             Event::Health(health) => screen.health = Some(health),
             Event::Liar { who, .. } => screen.liars.push(who),
+            Event::VoteLost => screen.has_lost_vote = true,
             Event::Proposal(proposal) => screen.proposals.push(proposal),
             Event::Failed(error) => panic!("{error}"),
         }

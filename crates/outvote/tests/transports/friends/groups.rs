@@ -83,10 +83,11 @@ async fn with_two_voters_asleep_a_friend_reads_learns_who_is_missing_and_loses_n
     let eve = friends.peer(4).clone();
     let sending = tokio::spawn(async move { eve.send(Command::Say("late".into())).await });
     until_async("the command is stored", PATIENCE, async || friends.peer(4).pending().await.unwrap().pop())
-        .await;
+        .await
+        .unwrap();
     friends.stop(4).await;
     assert!(matches!(sending.await.unwrap(), Err(CallError::Postponed)));
-    assert_eq!(friends.start(4, FIRST).await.pending().await.unwrap(), [Command::Say("late".into())]);
+    assert_eq!(friends.start(4, FIRST).await.pending().await.unwrap(), [Ok(Command::Say("late".into()))]);
     friends.start(3, FIRST).await;
     friends.say(4, "later").await;
     friends.until_all_show(&["first", "late", "later"]).await;
@@ -103,9 +104,11 @@ async fn voters_and_a_friend_without_a_vote_get_the_proof_against_a_liar() {
     for friend in [0, 1, 3] {
         until("the voter has the proof", || friends.screen(friend).liars == [key(2)]).await;
     }
+    until("the liar knows that her vote is gone", || friends.screen(2).has_lost_vote).await;
     friends.start(4, FIRST).await;
     friends.join(4).await;
     until("the friend has the proof", || friends.screen(4).liars == [key(2)]).await;
+    assert!([0, 1, 3, 4].iter().all(|friend| !friends.screen(*friend).has_lost_vote));
     friends.peer(2).lie(Some(Lie::CorruptAnswers)).await.unwrap();
     friends.say(4, "despite false responses").await;
     friends.until_all_show(&["first", "despite the liar", "despite false responses"]).await;

@@ -29,7 +29,8 @@ async fn a_backlog_larger_than_a_response_arrives_in_pages_and_resumes_from_each
     let mut from = Cursor::START;
     let mut all = Vec::new();
     while all.len() < 20 {
-        let Some(Event::Data { rows, cursor }) = next(&mut peer.events(from)).await else {
+        let Some(Event::Data { rows, cursor, replaces_all: false }) = next(&mut peer.events(from)).await
+        else {
             panic!("no data")
         };
         all.extend(rows);
@@ -131,4 +132,42 @@ fn a_table_that_became_tracked_later_gives_all_of_its_rows_or_none() {
             assert!(all(&sandbox));
         }
     }
+}
+
+/// Lists a table, with or without `tracked()`.
+struct Listing(Table<u8, u8>);
+
+impl StateMachine for Listing {
+    type Command = ();
+    type Output = ();
+    type Query = ();
+    type Response = ();
+    type Error = ();
+
+    fn apply(&self, _: &Context, (): (), state: &mut StateWriter<'_>) -> Result<(), ()> {
+        self.0.insert(state, &0, &0);
+        Ok(())
+    }
+
+    fn query(&self, (): (), _: &StateReader<'_>) -> Result<(), ()> {
+        Ok(())
+    }
+
+    fn logic(&self) -> Logic {
+        Logic::versioned()
+    }
+
+    fn tables(&self, tables: &mut TableList) {
+        tables.add(self.0);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_table_can_become_tracked_but_cannot_stop_being_tracked() {
+    let root = tempfile::tempdir().unwrap();
+    let open = |table| Peer::open_alone(root.path(), Listing(table), key_pair(0));
+    open(UNTRACKED).await.unwrap().stop().await;
+    open(TRACKED).await.unwrap().stop().await;
+    let refusal = open(UNTRACKED).await.unwrap_err().to_string();
+    assert!(refusal.contains("`tracked()` was removed"), "{refusal}");
 }

@@ -5,9 +5,9 @@ use outvote_replica::Note;
 use outvote_types::ReplicaId;
 
 /// D17: what an operator must do for a member whose key may not vote.
-pub(crate) const NEW_KEYS_REMEDY: &str = "To vote again it needs new keys: stop it, and restore it, or \
-    call `setup::Restore` in your own program. See \"A replica has lost its disk or its log\" in \
-    docs/recovery.md";
+pub(crate) const NEW_KEYS_REMEDY: &str = "To vote again it needs new keys: stop it, and restore it. In your own \
+    program, call `Peer::restore`, or `setup::Restore` if it runs a `Node`. See \"A replica has lost its \
+    disk or its log\" in docs/recovery.md";
 
 /// Logs that a member has become unreachable, or reachable again.
 pub(crate) fn log_reachability(peer: ReplicaId, presence: ReachabilityChange) {
@@ -16,7 +16,7 @@ pub(crate) fn log_reachability(peer: ReplicaId, presence: ReachabilityChange) {
             tracing::warn!(%peer, "a replica is offline: it has stopped or cannot be reached; `Health` says whether writes go on");
         }
         ReachabilityChange::Silent => {
-            tracing::warn!(%peer, "a replica is unresponsive: it is connected but sends nothing, so its machine may be frozen");
+            tracing::warn!(%peer, "a replica is unresponsive: it is connected but sends nothing, so it may have stopped, be asleep or have lost its network");
         }
         ReachabilityChange::Back => tracing::info!(%peer, "the replica is back online"),
     }

@@ -9,6 +9,7 @@ use crate::config::Settings;
 use crate::execution::{LedgerSettings, LookupCallback, leftovers};
 use crate::process::{Clock, CommandMonitor, DiskWatch, NodeError, stored_outcomes};
 use crate::replica_dir::{LoadedMembership, NodeDir};
+use crate::upgrade::Upgrade;
 use outvote_directory::ReplicaFile;
 use outvote_directory::start::Intent;
 use outvote_ledger::{Application, Archive, Input, Ledger};
@@ -42,14 +43,22 @@ pub enum RebuildError {
 /// unconfirmed blocks and therefore stays, or if the changes were not approved.
 ///
 /// # Errors
-/// Fails if the replica is running, if it lacks a block, or if the application does not reproduce
-/// the state of the latest stable checkpoint.
+/// Fails if the replica is running, if it lacks a block, if the application has a tracked table
+/// but no new `QUERY_VERSION`, or if it does not reproduce the state of the latest stable
+/// checkpoint.
 pub fn rebuild_state(
     home: &NodeDir,
     applications: [Box<dyn Application>; 2],
     mut progress: impl FnMut(u64, u64),
     approve: impl FnOnce(&[Sequence]) -> bool,
 ) -> Result<Option<PathBuf>, RebuildError> {
+    let upgrade = Upgrade::of(home, applications[0].schema())?;
+    if let Some(version) = upgrade.and_then(|upgrade| upgrade.unraised_query_version()) {
+        return Err(RebuildError::Refused(format!(
+            "the readers of a tracked table would keep their outdated rows. Raise the state machine's \
+             `QUERY_VERSION` above {version}"
+        )));
+    }
     let config = Settings::load_with(&home.config(), [])?;
     let roster = LoadedMembership::load(home)?;
     let keys = home.keys()?;

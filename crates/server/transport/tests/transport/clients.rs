@@ -32,6 +32,23 @@ async fn a_silent_or_foreign_server_is_reported() {
     talking.abort();
 }
 
+#[tokio::test]
+async fn a_server_that_stops_during_the_handshake_is_not_called_foreign() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let stopping = tokio::spawn(async move { listener.accept().await.unwrap().0.read_u8().await });
+    let error = connect_client(&address, public(1), &limits()).await.unwrap_err();
+    assert!(matches!(error, TransportError::Interrupted { .. }), "{error}");
+    stopping.await.unwrap().unwrap();
+}
+
+#[test]
+fn an_error_names_a_peer_by_the_start_of_its_owners_key() {
+    let address = format!("{}.{}.outvote.alt:4100", "ab".repeat(32), "cd".repeat(64));
+    let error = TransportError::Deadline { address, limit_ms: 100 }.to_string();
+    assert!(error.starts_with("the peer abababab did not finish"), "{error}");
+}
+
 /// Sends bytes and waits until the other end closes; how many bytes it took and how long.
 async fn until_closed(address: &str, bytes: &[u8]) -> Duration {
     let started = Instant::now();

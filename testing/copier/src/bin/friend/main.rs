@@ -117,7 +117,10 @@ fn follow(peer: &Peer<Chat>, mut database: Connection) -> Result<()> {
     while let Some(event) = events.blocking_next() {
         let transaction = database.transaction()?;
         let fact = match event {
-            Event::Data { rows, cursor } => {
+            Event::Data { rows, cursor, replaces_all } => {
+                if replaces_all {
+                    transaction.execute("DELETE FROM messages", [])?;
+                }
                 for (id, text) in rows {
                     match text {
                         Some(text) => transaction
@@ -131,6 +134,7 @@ fn follow(peer: &Peer<Chat>, mut database: Connection) -> Result<()> {
             }
             Event::Health(health) => ("health".into(), health.describe(name)),
             Event::Liar { who, .. } => (format!("liar {}", name(&who)), String::new()),
+            Event::VoteLost => ("lost vote".into(), String::new()),
             // The others' approvals may have been enough, and the proposal is then gone.
             Event::Proposal(proposal) => ("approval".into(), format!("{:?}", peer.approve(&proposal))),
             Event::Failed(error) => return Err(error.into()),

@@ -35,6 +35,60 @@ impl Standing {
     }
 }
 
+/// The reason why a membership change or one of its new machines waits.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ChangeObstacle {
+    /// No obstacle is known.
+    #[default]
+    #[serde(rename = "")]
+    None,
+    /// The new machine is being contacted.
+    Connecting,
+    /// The new machine does not answer at its address.
+    Unreachable,
+    /// Another machine answers at the new machine's address.
+    WrongMachine,
+    /// The new machine has lost its persisted voting state.
+    LostVotingState,
+    /// The new machine lacks the snapshot from which the cluster began.
+    NeedsSnapshot,
+    /// The new machine's state differs from the members'.
+    DifferentState,
+    /// The new machine copies too slowly.
+    TooSlow,
+    /// The new machine does not reach a quorum.
+    CannotReachMembers,
+    /// Too few members reach the new machine.
+    FewMembersReachIt,
+    /// The new machine's owner has not confirmed the members yet.
+    Unconfirmed,
+    /// The new machine is copying the state.
+    Copying,
+    /// The new machine is catching up with the latest blocks.
+    CatchingUp,
+    /// Too few of the current members are available.
+    TooFewMembers,
+    /// The previous change has not finished.
+    PreviousChange,
+    /// The resulting committee would be invalid.
+    Forbidden,
+    /// The next committee would have no quorum.
+    NextMembersNotReady,
+    /// The leader has not put the change into a block yet.
+    Ordering,
+    /// An obstacle that this release does not know.
+    #[serde(other)]
+    Unknown,
+}
+
+impl ChangeObstacle {
+    fn of(code: &str) -> Self {
+        serde_json::from_value(code.into()).unwrap_or(Self::Unknown)
+    }
+}
+
 /// A membership change that has been proposed but has not taken effect yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -60,9 +114,8 @@ pub struct ChangeStatus {
     pub copied_percent: u8,
     /// Why the change waits although a quorum has approved it. Empty until a quorum has approved.
     pub waits_for: String,
-    /// The same reason as a code: the code of a [`LearnerStatus::obstacle`], `too-few-members`,
-    /// `previous-change`, `forbidden`, `next-members-not-ready` or `ordering`.
-    pub obstacle: String,
+    /// The same reason as a value.
+    pub obstacle: ChangeObstacle,
     /// What an operator can do about that reason. Empty if no action is needed.
     pub remedy: String,
 }
@@ -79,7 +132,7 @@ impl From<ChangeReport> for ChangeStatus {
             expires_us: report.expires_us,
             copied_percent: report.copied_percent,
             waits_for: report.waits_for,
-            obstacle: report.obstacle.into(),
+            obstacle: ChangeObstacle::of(report.obstacle),
             remedy: report.remedy.into(),
         }
     }
@@ -109,10 +162,8 @@ pub struct LearnerStatus {
     pub reached: bool,
     /// Why the machine cannot join yet. Empty if it is ready.
     pub waits_for: String,
-    /// The same reason as a code: `connecting`, `unreachable`, `wrong-machine`,
-    /// `lost-voting-state`, `needs-snapshot`, `different-state`, `too-slow`,
-    /// `cannot-reach-members`, `few-members-reach-it`, `unconfirmed`, `copying` or `catching-up`.
-    pub obstacle: String,
+    /// The same reason as a value.
+    pub obstacle: ChangeObstacle,
     /// What an operator can do about that reason. Empty if no action is needed.
     pub remedy: String,
 }
@@ -129,7 +180,7 @@ impl From<LearnerReport> for LearnerStatus {
             consented: report.consented,
             reached: report.reached,
             waits_for: report.waits_for,
-            obstacle: report.obstacle.into(),
+            obstacle: ChangeObstacle::of(report.obstacle),
             remedy: report.remedy.into(),
         }
     }

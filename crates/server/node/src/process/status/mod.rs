@@ -17,7 +17,7 @@ pub(crate) use budgets::{is_nearly_used_up, members_in_debt};
 pub use cluster::Status;
 pub use disk::{DiskLevel, DiskStatus};
 pub use logic::LogicStatus;
-pub use membership::{ChangeStatus, ForkStatus, LearnerStatus, Standing};
+pub use membership::{ChangeObstacle, ChangeStatus, ForkStatus, LearnerStatus, Standing};
 pub use replica::{EvidenceStatus, Forgery, FormerEvidence, ReplicaStatus};
 pub use rules::RulesStatus;
 pub use services::{BlobCounts, ExecutionStatus, Stall};

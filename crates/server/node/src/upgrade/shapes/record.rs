@@ -160,6 +160,14 @@ impl Upgrade {
         self.old.is_some()
     }
 
+    /// Returns the recorded `QUERY_VERSION` if the recorded program has a tracked table, and this
+    /// program would still accept the cursors that were read from it.
+    pub(crate) fn unraised_query_version(&self) -> Option<u16> {
+        let old = self.old.as_ref().filter(|old| old.tables.values().any(|table| table.is_tracked))?;
+        let version = |record: &Record| record.interface.as_ref().map_or(1, |types| types.query_version);
+        (version(&self.new) <= version(old)).then(|| version(old))
+    }
+
     /// Returns the listed tables, and those that earlier programs listed.
     #[must_use]
     pub const fn tables(&self) -> &BTreeMap<String, TableShape> {
@@ -266,6 +274,9 @@ fn interface_problems(old: &Record, new: &Record) -> Vec<String> {
 fn table_problems(old: &TableShape, new: &TableShape, old_rules: u16) -> Vec<String> {
     let mut table = Comparison::new(&old.types, &new.types);
     table.compare("key", &old.key, &new.key);
+    if old.is_tracked && !new.is_tracked {
+        table.problems.push("`tracked()` was removed, so readers would silently miss its changes".into());
+    }
     let mut formats = new.formats();
     for (version, old) in old.formats() {
         match formats.remove(&version) {
