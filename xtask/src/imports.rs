@@ -50,7 +50,7 @@ fn directory_of(path: &str) -> Option<&str> {
 }
 
 /// Returns the module path of a source file.
-fn module_of(path: &str) -> Vec<String> {
+pub(crate) fn module_of(path: &str) -> Vec<String> {
     let mut parts: Vec<String> = path.trim_end_matches(".rs").split('/').map(str::to_owned).collect();
     if parts.last().is_some_and(|last| matches!(last.as_str(), "mod" | "lib" | "main")) {
         parts.pop();
@@ -62,12 +62,21 @@ fn module_of(path: &str) -> Vec<String> {
 /// returns each with its line number.
 #[must_use]
 pub fn paths_in(text: &str, module: &[String]) -> Vec<(usize, Vec<String>)> {
+    paths_from(text, module, |word| matches!(word, "crate" | "self" | "super"))
+}
+
+/// Like [`paths_in`], for the paths whose first word satisfies `is_root`.
+pub(crate) fn paths_from(
+    text: &str,
+    module: &[String],
+    is_root: fn(&str) -> bool,
+) -> Vec<(usize, Vec<String>)> {
     let code = split(text).code;
     let tokens = tokens(&code);
     let mut found = Vec::new();
     let mut at = 0;
     while let Some(&(line, word)) = tokens.get(at) {
-        let begins = matches!(word, "crate" | "self" | "super")
+        let begins = is_root(word)
             && tokens.get(at + 1).is_some_and(|&(_, next)| next == "::")
             && (at == 0 || tokens[at - 1].1 != "::");
         if begins {

@@ -69,10 +69,16 @@ const CHAT_CLIENT: &str = "outvote-chat-client";
 const TERMINAL: &str = "outvote-chat-terminal";
 const OPERATOR: &str = "outvote-operator";
 const KV: &str = "outvote-kv";
-const TESTKIT: &str = "outvote-testkit";
+pub(crate) const TESTKIT: &str = "outvote-testkit";
 const TORTURE: &str = "outvote-torture";
 const PEERS: &str = "outvote-peers";
 const SCHEDULES: &str = "outvote-schedules";
+
+/// The crates that an application may depend on: the three public ones and the two leaves.
+pub(crate) const PUBLIC_CRATES: &[&str] = &[OUTVOTE, SDK, OPERATOR, TEXT, UTIL];
+/// The chat's own crates. `chat_boundary` restricts them to these and the public crates, whatever
+/// their rows say.
+pub(crate) const CHAT_CRATES: &[&str] = &[CHAT, CHAT_CORE, CHAT_CLIENT, TERMINAL];
 
 /// The crates that the `outvote` program may depend on, with or without the tools.
 const PROGRAM: &[&str] = &[
@@ -149,15 +155,16 @@ pub(crate) const TABLE: &[Row] = &[
     row(GATEWAY, &[UTIL, TYPES, CRYPTO, SESSION, CLIENT, NODE]).never(&[SIM, CHAT_CORE]),
     // Clients share the chat's formats with replicas, so they must not bring in the server.
     row(CHAT_CORE, &[TEXT, SDK]).never(&[NODE]),
+    row(CHAT, &[CHAT_CORE, UTIL, SDK, OUTVOTE, OPERATOR]).never(&[SIM]),
     // Applications add HTTP routes to the node, so they depend on the protocol indirectly. They
     // must not use it directly.
-    row(CHAT, &[CHAT_CORE, UTIL, SDK, OUTVOTE, OPERATOR]).never(&[SIM]),
     row(KV, &[SDK, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES]).never(&[SIM]),
     // It measures replicas as processes of their own, from outside: through the client, and as
     // attackers through bare links. Only the library benchmark runs replicas in its own process.
     row(BENCH, &[OUTVOTE, CLIENT, TRANSPORT, TESTKIT, CRYPTO, TYPES, KV]).never(&[SIM]),
-    // The tests of every layer use it. It depends on the client only with its feature `cluster`.
-    row(TESTKIT, &[UTIL, CLIENT, TYPES])
+    // The tests of every layer use it. It depends on the client only with its feature `cluster`,
+    // and on keys and connections only with `impostor`.
+    row(TESTKIT, &[UTIL, CLIENT, TYPES, CRYPTO, TRANSPORT])
         .only_external(&["pty-process", "rustix", "serde_json", "tempfile", "thiserror", "tokio", "vt100"])
         .never(&[NODE, SIM]),
     // Its tests include source files of the node and the transport by path. The crate itself only

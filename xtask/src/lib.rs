@@ -7,6 +7,7 @@
 mod acme;
 pub mod bugs;
 mod changes;
+mod chat_boundary;
 mod cli;
 mod command_tests;
 mod crate_graph;
@@ -45,6 +46,7 @@ mod web_tests;
 mod workspace_hack;
 
 pub use changes::Changes;
+pub use chat_boundary::{HiddenItems, internal_dependencies};
 pub use cli::main_with;
 pub use crate_graph::{Package, violations};
 pub use dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};

@@ -136,6 +136,7 @@ fn main() -> ExitCode {
 
 fn run() -> Result<ExitCode, failure::Failure> {
     outvote_chat::register();
+    outvote_chat_terminal::mix_ups::register();
     let arguments = match parsed() {
         Ok(arguments) => arguments,
         Err(error) => {

@@ -21,9 +21,9 @@
 //! #     fn begin(&mut self) -> io::Result<Transaction> { Ok(Transaction) } }
 //! # impl Transaction { fn write<T>(&mut self, _: &T) -> io::Result<()> { Ok(()) }
 //! #     fn commit(self, _: Cursor) -> io::Result<()> { Ok(()) } }
-//! # async fn copy<M: StateMachine>(chat: TypedClient<M>, mut database: Database)
+//! # async fn copy<M: StateMachine>(client: TypedClient<M>, mut database: Database)
 //! # -> Result<(), Box<dyn Error>> {
-//! let mut events = chat.subscribe(database.cursor()?.unwrap_or(Cursor::START));
+//! let mut events = client.subscribe(database.cursor()?.unwrap_or(Cursor::START));
 //! while let Some(event) = events.next().await {
 //!     let event = event?;
 //!     let mut transaction = database.begin()?;

@@ -4,9 +4,10 @@
 //! `host` prepare the host, and `skipped` reports the tests that it cannot run. [`http`] is a
 //! minimal client, and [`proxy`] injects network faults.
 //!
-//! Two parts need more dependencies, so each has a feature of the same name. `program` runs the
-//! `outvote` program as a user does, and panics on failure. `cluster` controls replica processes
-//! for benchmarks and fault injection, and returns errors. It exists only on Unix.
+//! Three parts need more dependencies, so each has a feature of the same name. `program` runs the
+//! `outvote` program as a user does, and panics on failure. `impostor` forges a replica's
+//! responses. `cluster` controls replica processes for benchmarks and fault injection, and returns
+//! errors. It exists only on Unix.
 
 mod wait;
 
@@ -22,6 +23,8 @@ pub mod proxy;
 
 #[cfg(all(feature = "cluster", unix))]
 pub mod cluster;
+#[cfg(feature = "impostor")]
+pub mod impostor;
 #[cfg(feature = "program")]
 mod program;
 

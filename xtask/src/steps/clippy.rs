@@ -1,5 +1,6 @@
 //! Runs `cargo clippy` on every target of every crate, on the packaged build, which lacks the
-//! `demo` feature, and on the library without its HTTP server. It also runs `cargo doc`.
+//! `demo` feature, and on the library without its HTTP server and without `unstable`, which the
+//! chat enables in the whole workspace. It also runs `cargo doc`.
 
 use crate::priority::use_idle_time;
 use crate::process::{capture, low_priority_cargo, output};
@@ -17,6 +18,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         let warnings = lint(tree, &["--workspace", "--all-targets"])?;
         lint(tree, &["--workspace", "--no-default-features"])?;
         lint(tree, &["--package=outvote", "--no-default-features"])?;
+        lint(tree, &["--package=outvote-operator"])?;
         document(tree)?;
         Ok::<_, String>(Report { warnings, ..Report::one_passed() })
     };

@@ -1,6 +1,8 @@
 //! Checks the dependencies between crates and between directories against the tables in
-//! `xtask/src/layers.rs`, and that `crates/support/workspace-hack` is up to date.
+//! `xtask/src/layers.rs`, that the chat uses only the library's public names, and that
+//! `crates/support/workspace-hack` is up to date.
 
+use crate::chat_boundary::{CHAT_DIRECTORY, HiddenItems, internal_dependencies};
 use crate::crate_graph::violations;
 use crate::imports::forbidden_imports;
 use crate::layers::{LAYERED_CRATES, LayeredCrate, TABLE};
@@ -19,7 +21,26 @@ pub(crate) fn run(tree: &Tree) -> Report {
     for layered in LAYERED_CRATES {
         report.add(of(layered.directories.len(), directories(tree, &files, layered)));
     }
+    report.add(chat_boundary(tree, &files));
     report
+}
+
+fn chat_boundary(tree: &Tree, files: &[String]) -> Report {
+    let mut hidden = HiddenItems::default();
+    for path in files.iter().filter(|path| path.starts_with("crates/") && path.ends_with(".rs")) {
+        hidden.read(path, &tree.read(path).unwrap_or_default());
+    }
+    let mut problems = Vec::new();
+    for path in files.iter().filter(|path| path.starts_with(CHAT_DIRECTORY)) {
+        let read = || tree.read(path).unwrap_or_default();
+        if path.ends_with(".rs") {
+            problems.extend(hidden.named_in(&read()).iter().map(|problem| format!("{path}:{problem}")));
+        } else if path.ends_with("/Cargo.toml") {
+            problems
+                .extend(internal_dependencies(&read()).iter().map(|problem| format!("{path}: {problem}")));
+        }
+    }
+    of(1, problems)
 }
 
 fn of(rows: usize, problems: Vec<String>) -> Report {

@@ -1,6 +1,8 @@
-//! Checks the repository's tidiness: links, machine paths, file lengths, leftovers and dates.
+//! Checks the repository's tidiness: links, machine paths, file lengths, leftovers, dates and the
+//! chat's words in the library.
 
 pub mod bindings;
+pub mod chat_words;
 pub mod documents;
 pub mod replica_paths;
 pub mod sources;
@@ -21,6 +23,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         // Skip binary files, such as images.
         let Some(text) = tree.read(path) else { continue };
         let mut problems: Vec<String> = sources::machine_paths(&text);
+        problems.extend(chat_words::named(path, &text));
         if path.ends_with(".rs") {
             problems.extend(sources::rust(path, &text, &mut report.warnings));
             problems.extend(replica_paths::spelled(path, &text));

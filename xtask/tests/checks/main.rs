@@ -4,6 +4,7 @@
 
 mod bugs;
 mod changes;
+mod chat_boundary;
 mod crates;
 mod dependencies;
 mod fault_catalogue;

@@ -9,6 +9,7 @@ mod text_argument;
 
 mod error;
 
+pub mod mix_ups;
 mod old_receipts;
 mod output;
 mod pending;

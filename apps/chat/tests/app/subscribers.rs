@@ -1,15 +1,13 @@
 //! Tests a replica with many event stream subscribers that never read.
 
-// No part of the crate's face, and it knows nothing of the rest of it.
 use crate::cluster::{Cluster, Person};
 use outvote_chat::{Access, ChatOperation};
-use outvote_operator::unstable::web::listener_slots::{LISTENERS_MAX, ListenerSlots};
+use outvote_operator::unstable::web::listener_slots::LISTENERS_MAX;
 use outvote_testkit::until_async;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
-use tokio::sync::oneshot::error::TryRecvError;
 
 const CROWD: usize = 1_000;
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -55,30 +53,4 @@ async fn a_thousand_subscribers_that_never_read_do_not_block_the_chat() {
     until_async("a place is free again", PATIENCE, async || (subscribe(page).await.0 == "200").then_some(()))
         .await;
     cluster.stop().await;
-}
-
-// B1: two addresses must not hold all slots permanently, or other users' web apps would get no
-// events.
-// Faults: F-X12
-#[test]
-fn the_oldest_listener_of_the_busiest_address_is_evicted_for_another_address() {
-    let [one, other, newcomer, proxy] =
-        ["192.0.2.1", "192.0.2.2", "198.51.100.1", "127.0.0.1"].map(|from| from.parse::<IpAddr>().unwrap());
-    let mut slots = ListenerSlots::default();
-    let mut crowd: Vec<_> = (0..LISTENERS_MAX)
-        .map(|number| slots.take(if number < 100 { one } else { other }).unwrap())
-        .collect();
-    let slot = slots.take(newcomer);
-    assert!(slot.is_some());
-    let mut ended =
-        (0..LISTENERS_MAX).filter(|number| crowd[*number].try_recv() == Err(TryRecvError::Closed));
-    assert_eq!((ended.next(), ended.next()), (Some(100), None));
-    assert!(slots.take(other).is_none(), "a crowd pushes nobody else out");
-    // A closed connection frees its slot.
-    crowd.truncate(10);
-    assert!(slots.take(other).is_some());
-    // All that a proxy passes on comes from this machine.
-    let mut slots = ListenerSlots::default();
-    let _crowd: Vec<_> = (0..LISTENERS_MAX).map(|_| slots.take(proxy).unwrap()).collect();
-    assert!(slots.take(newcomer).is_none());
 }

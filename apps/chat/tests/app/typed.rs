@@ -3,7 +3,7 @@
 
 use outvote_chat::Invitation;
 use outvote_chat::view::{after_mention_marks, file_name, name_at};
-use outvote_text::pasted::{self, Kind};
+use outvote_text::pasted;
 use serde_json::{Value, json};
 
 fn cases(kind: &str) -> Vec<Value> {
@@ -75,32 +75,6 @@ fn a_join_token_is_found_in_a_message() {
     assert_eq!(find(&format!("ov1-{head}")), Some(Err(44)));
     assert_eq!(find(&format!("{token}0")), Some(Err(85)));
     assert_eq!(find("gov1-site and ov1"), None);
-}
-
-#[test]
-fn text_that_is_given_to_the_wrong_command_is_answered_with_the_right_one() {
-    let key = "0f".repeat(32);
-    let secret = "k7qm2xwd9htv".repeat(12);
-    let samples = [
-        (Kind::InvitationLink, format!("<https://chat.example.org/%23{secret}>"), "outvote join"),
-        (Kind::JoinToken, format!("outvote gather ov1-{secret}."), "outvote gather TOKEN"),
-        (Kind::PublicIdentity, format!("{key}@{key}@ada.org:4100@127.0.0.1:4000"), "committee add"),
-        (Kind::PublicIdentity, format!("{{\"consensus_key\":\"{key}\"}}"), "committee add"),
-        (Kind::PairingCode, "https://chat.example.org/#device=k7qm2xwd9htv".into(), "devices join"),
-        (Kind::PairingCode, "K7QM 2XWD 9HTV".into(), "devices join"),
-        (Kind::RecoveryCode, "k7qm ".repeat(7), "chat recover"),
-    ];
-    for (kind, text, command) in &samples {
-        for (expected, ..) in &samples {
-            let message = expected.explain_mix_up(text);
-            assert_eq!(message.is_some(), expected != kind, "{text}");
-            assert!(message.is_none_or(|message| message.contains(command) && !message.contains("k7qm")));
-        }
-    }
-    assert_eq!(Kind::of("k7qm2xwd9htv"), Some(Kind::MachineCode));
-    for ordinary in ["", "lobby", "thursdayclub", "ada.json", "https://chat.example.org/#lobby"] {
-        assert_eq!(Kind::of(ordinary), None, "{ordinary}");
-    }
 }
 
 #[test]

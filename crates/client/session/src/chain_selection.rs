@@ -7,7 +7,7 @@ use outvote_crypto::{CommitteeChain, Verify, authorises_successor};
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Committee, Digest, Epoch, Handovers, MigrationCertificate};
 
-/// The start of the hint that carries an anchor in an invitation link.
+/// The start of the hint that carries an anchor in a link to a cluster.
 const HINT_PREFIX: &str = "c=";
 
 /// The committee from which a client starts to trust: the one that was current when its link or
@@ -42,7 +42,7 @@ impl Anchor {
         (committee.epoch() != Epoch(0)).then(|| Self::of(committee))
     }
 
-    /// Returns the hint for an invitation link, `c=EPOCH:DIGEST`.
+    /// Returns the hint for a link to a cluster, `c=EPOCH:DIGEST`.
     #[must_use]
     pub fn to_hint(self) -> String {
         format!("{HINT_PREFIX}{}:{}", self.epoch.0, self.digest.to_hex())

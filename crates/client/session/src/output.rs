@@ -139,7 +139,7 @@ pub struct BatchResults {
 /// A request that `f + 1` replicas have rejected. None of its operations took effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejected {
-    /// A stable, machine-readable error code, such as `no-such-room` or `nonce-reused`.
+    /// A stable, machine-readable error code, such as `no-such-account` or `nonce-reused`.
     pub code: String,
     /// A human-readable explanation.
     pub reason: String,

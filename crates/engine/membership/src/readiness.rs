@@ -9,7 +9,7 @@ use crate::{ChangeReport, LearnerReport};
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Change, Digest, Member, PublicKey, Quorum, Sequence, SignedChange};
 
-/// The base-32 alphabet, which invitation links also use.
+/// The base-32 alphabet of the codes that people compare.
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 /// The number of characters in a new machine's code.
 const CODE_LENGTH: u32 = 12;

@@ -31,7 +31,7 @@ impl MembershipState {
     }
 
     /// H18: returns the signature that must be valid before the node with link key `link_key`
-    /// serves a copy request, or `None` if it must refuse. Blocks contain private rooms' messages,
+    /// serves a copy request, or `None` if it must refuse. Blocks contain users' private commands,
     /// so only members and the new machines of an open change may fetch them.
     #[must_use]
     pub fn copy_permission(&self, request: &CopyRequest, link_key: PublicKey) -> Option<Check> {

@@ -152,7 +152,7 @@ mod tests {
 
     #[test]
     fn a_name_is_shown_as_it_was_written_unless_it_is_replaced_with_its_digest() {
-        assert_eq!(LogicName::new("my-chat/2").to_string(), "my-chat/2");
+        assert_eq!(LogicName::new("my-shop/2").to_string(), "my-shop/2");
         for odd in ["", "two words", "caf\u{e9}", &"x".repeat(33)] {
             let name = LogicName::new(odd);
             assert_eq!(name.to_string().len(), DERIVED_DIGITS);

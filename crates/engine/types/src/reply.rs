@@ -70,7 +70,7 @@ pub enum Answer {
     Done(Blob<MAX_ANSWER_BYTES>),
     /// The operation or query was rejected. All honest replicas give the same reason.
     Refused {
-        /// A stable, machine-readable error code, such as `no-such-room`.
+        /// A stable, machine-readable error code, such as `no-such-account`.
         #[borsh(deserialize_with = "crate::bounded::text")]
         code: String,
         /// A human-readable explanation.

@@ -209,7 +209,7 @@ impl IdentityFields {
             ))
         };
         let content = identity_text::identity_in(&content).map_err(|reason| {
-            let mix_up = Kind::PublicIdentity.explain_mix_up(&content);
+            let mix_up = Kind::PUBLIC_IDENTITY.explain_mix_up(&content);
             mix_up.map_or_else(|| bad(&format!(" ({reason})")), Failure::usage)
         })?;
         if content.starts_with('{') {

@@ -132,9 +132,9 @@ impl<M: StateMachine> TypedClient<M> {
     /// ```
     /// # use outvote_sdk::client::SubscriptionError;
     /// # use outvote_sdk::prelude::*;
-    /// # async fn run<M>(chat: TypedClient<M>) -> Result<(), SubscriptionError>
+    /// # async fn run<M>(client: TypedClient<M>) -> Result<(), SubscriptionError>
     /// # where M: StateMachine<Command = String> {
-    /// let mut events = chat.subscribe(Cursor::START);
+    /// let mut events = client.subscribe(Cursor::START);
     /// while let Some(event) = events.next().await {
     ///     let event = event?;
     ///     println!("{}: {}", event.author.to_hex(), event.command);

@@ -21,7 +21,7 @@ pub struct ProvenResponse<R> {
 
 impl<R> ProvenResponse<R> {
     /// Verifies offline that `proof` is the committee's response to `query`, and decodes it. Call
-    /// it as `ProvenResponse::verify::<Chat>(&committee, &query, proof)`.
+    /// it as `ProvenResponse::verify::<Shop>(&committee, &query, proof)`.
     ///
     /// A proof stays valid forever, so check `sequence` if the response must be recent.
     ///

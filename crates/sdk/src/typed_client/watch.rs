@@ -30,11 +30,11 @@ impl<M: StateMachine> TypedClient<M> {
     ///
     /// ```
     /// # use outvote_sdk::prelude::*;
-    /// # async fn run<M>(chat: TypedClient<M>) -> Result<(), CallError<M>>
+    /// # async fn run<M>(shop: TypedClient<M>) -> Result<(), CallError<M>>
     /// # where M: StateMachine<Query = String, Response = Vec<String>> {
-    /// let mut lobby = chat.watch("lobby".into());
-    /// while let Some(messages) = lobby.next().await {
-    ///     println!("{:?}", messages?);
+    /// let mut orders = shop.watch("orders".into());
+    /// while let Some(names) = orders.next().await {
+    ///     println!("{:?}", names?);
     /// }
     /// # Ok(()) }
     /// ```

@@ -9,3 +9,4 @@ mod files;
 mod keys;
 mod state_machine;
 mod tables;
+mod unstable;

@@ -74,6 +74,7 @@ impl ListenerSlots {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tokio::sync::oneshot::error::TryRecvError;
 
     #[test]
     fn an_account_behind_a_local_proxy_gets_its_share_from_strangers() {
@@ -82,5 +83,31 @@ mod tests {
         let held = [None, Some(Digest::ZERO), None]
             .map(|account| std::iter::from_fn(|| slots.take_as(proxy, account)).collect::<Vec<_>>());
         assert_eq!(held.map(|slots| slots.len()), [LISTENERS_MAX, LISTENERS_MAX / 2, 0]);
+    }
+
+    // B1: two addresses must not hold all slots permanently, or other users' web apps would get no
+    // events.
+    // Faults: F-X12
+    #[test]
+    fn the_oldest_listener_of_the_busiest_address_is_evicted_for_another_address() {
+        let [one, other, newcomer, proxy] = ["192.0.2.1", "192.0.2.2", "198.51.100.1", "127.0.0.1"]
+            .map(|from| from.parse::<IpAddr>().unwrap());
+        let mut slots = ListenerSlots::default();
+        let mut crowd: Vec<_> = (0..LISTENERS_MAX)
+            .map(|number| slots.take(if number < 100 { one } else { other }).unwrap())
+            .collect();
+        let slot = slots.take(newcomer);
+        assert!(slot.is_some());
+        let mut ended =
+            (0..LISTENERS_MAX).filter(|number| crowd[*number].try_recv() == Err(TryRecvError::Closed));
+        assert_eq!((ended.next(), ended.next()), (Some(100), None));
+        assert!(slots.take(other).is_none(), "a crowd pushes nobody else out");
+        // A closed connection frees its slot.
+        crowd.truncate(10);
+        assert!(slots.take(other).is_some());
+        // All that a proxy passes on comes from this machine.
+        let mut slots = ListenerSlots::default();
+        let _crowd: Vec<_> = (0..LISTENERS_MAX).map(|_| slots.take(proxy).unwrap()).collect();
+        assert!(slots.take(newcomer).is_none());
     }
 }

@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 
 /// Separates these signatures from those that the link key makes for TLS and for relays.
 const CONTEXT: &str = "outvote address record v1\n";
-/// Every address makes an invitation link longer.
+/// Every address makes a link to the cluster longer.
 const ADDRESSES_MAX: usize = 4;
 const TEXT_BYTES_MAX: usize = 700;
 /// The most records that a list or a file holds.

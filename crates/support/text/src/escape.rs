@@ -113,8 +113,7 @@ pub fn escape_lines(text: &str, indent: usize) -> String {
 /// Escapes a name for display on one line, so that invisible differences cannot make two names look
 /// identical. Invisible characters become `\u{..}`, as does all white space except a single space
 /// between words. Joiners that visibly affect their neighbours are kept. In a name that is not in
-/// NFC, the characters that normalisation would change are escaped too. The web app does the same
-/// in `apps/chat/web/src/lib/text/escape.ts`.
+/// NFC, the characters that normalisation would change are escaped too.
 #[must_use]
 pub fn escape_name(name: &str) -> Cow<'_, str> {
     if is_nfc(name) {

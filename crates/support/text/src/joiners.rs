@@ -1,7 +1,6 @@
 //! Decides where a zero-width joiner or non-joiner is legitimate in a name. These invisible
 //! characters change how adjacent letters are drawn. Where they have no effect, they could make two
-//! different names look identical. The web app has the same rules in
-//! `apps/chat/web/src/lib/text/escape.ts`.
+//! different names look identical.
 
 const NON_JOINER: char = '\u{200c}';
 const JOINER: char = '\u{200d}';

@@ -3,10 +3,10 @@
 
 use unicode_normalization::UnicodeNormalization as _;
 
-/// The maximum length of a user or room name in bytes.
+/// The maximum length of a name in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
 
-/// Returns true for a valid user or room name: 1 to 64 bytes of UTF-8, without control characters,
+/// Returns true for a valid name: 1 to 64 bytes of UTF-8, without control characters,
 /// and not only white space.
 #[must_use]
 pub fn is_name(name: &str) -> bool {

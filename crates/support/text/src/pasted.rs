@@ -1,11 +1,9 @@
 //! Cleans links, join tokens, codes and public identities that have passed through a messenger, a
 //! mail program or an editor.
-//!
-//! The web app has the same cleaning in `apps/chat/web/src/lib/text/pasted.ts`, and both are tested
-//! with `apps/chat/vectors/typed.json`.
 
 use crate::escape::is_unseen;
 use percent_encoding::percent_decode;
+use std::sync::OnceLock;
 use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
 
@@ -118,94 +116,136 @@ pub fn identity_starts(text: &str) -> Vec<usize> {
     windows.filter(|(_, keys)| keys.chunks(KEY_DIGITS + 1).all(is_key)).map(|(at, _)| at).collect()
 }
 
-/// The things that users pass to each other, and may then give to the wrong command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Kind {
-    /// A link that admits a user to a chat.
-    InvitationLink,
-    /// A token that admits a machine to a cluster.
-    JoinToken,
-    /// The public keys and the address of a replica.
-    PublicIdentity,
-    /// A code or a link that adds a device to a user.
-    PairingCode,
-    /// The code that restores a user's name.
-    RecoveryCode,
-    /// The fingerprint of a machine's keys. A pairing code without spaces has the same form.
-    MachineCode,
+/// A cleaned text in lower case, whose form a [`Kind`] inspects.
+pub struct Shape {
+    cleaned: Zeroizing<String>,
+    joined: Zeroizing<String>,
+}
+
+impl Shape {
+    fn of(text: &str) -> Self {
+        let mut cleaned = clean(text);
+        cleaned.make_ascii_lowercase();
+        Self { joined: Zeroizing::new(cleaned.replace(' ', "")), cleaned }
+    }
+
+    /// Returns the text without its spaces.
+    #[must_use]
+    pub fn joined(&self) -> &str {
+        &self.joined
+    }
+
+    /// Returns true if the text is a code whose groups have these lengths.
+    #[must_use]
+    pub fn is_code(&self, lengths: &[usize]) -> bool {
+        is_code(&words(&self.cleaned), lengths)
+    }
+
+    /// Returns true if such a code, which has at least one group, is anywhere in the text.
+    #[must_use]
+    pub fn contains_code(&self, lengths: &[usize]) -> bool {
+        words(&self.cleaned).windows(lengths.len()).any(|groups| is_code(groups, lengths))
+    }
+
+    /// Returns true if a part of a text starts with at least 32 letters and digits.
+    #[must_use]
+    pub fn starts_with_secret(part: &str) -> bool {
+        part.bytes().filter(|byte| *byte != b' ').take_while(u8::is_ascii_alphanumeric).count() >= 32
+    }
+}
+
+/// Ordinary words of the same lengths have no digits.
+fn is_code(words: &[&str], lengths: &[usize]) -> bool {
+    words.iter().map(|word| word.len()).eq(lengths.iter().copied())
+        && words.iter().all(|word| word.is_ascii())
+        && words.iter().any(|word| word.bytes().any(|byte| byte.is_ascii_digit()))
+}
+
+/// A thing that users pass to each other, and may then give to the wrong command. Two kinds are
+/// equal if their names are.
+#[derive(Clone, Copy, Debug)]
+pub struct Kind {
+    /// The name in a message, with its article.
+    pub name: &'static str,
+    /// A sentence that names the right command.
+    pub advice: &'static str,
+    /// Returns true if a text, which need not be complete or valid, has this kind's form.
+    pub matches: fn(&Shape) -> bool,
+}
+
+impl PartialEq for Kind {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+static APPLICATION_KINDS: OnceLock<&[Kind]> = OnceLock::new();
+
+/// Makes this process recognise an application's own kinds too. They are tried after identities and
+/// tokens, and before a machine's code. Only the first call has an effect. The setting is global,
+/// because the parsers of command-line arguments get no context.
+pub fn set_application_kinds(kinds: &'static [Kind]) {
+    APPLICATION_KINDS.get_or_init(|| kinds);
 }
 
 impl Kind {
-    /// Guesses the kind from the form of a text, which need not be complete or valid.
+    /// The public keys and the address of a replica.
+    pub const PUBLIC_IDENTITY: Self = Self {
+        name: "a replica's public identity",
+        advice: "Pass it to `outvote committee add`, or to `outvote committee create` for a new cluster",
+        matches: |text| text.joined.contains("consensus_key") || !identity_starts(&text.joined).is_empty(),
+    };
+
+    /// A token that admits a machine to a cluster.
+    pub const JOIN_TOKEN: Self = Self {
+        name: "a join token",
+        advice: "To add this machine to the cluster with it, run `outvote gather TOKEN`",
+        matches: |text| {
+            split_token(&text.cleaned).is_some_and(|(_, digits)| Shape::starts_with_secret(digits))
+        },
+    };
+
+    /// The fingerprint of a machine's keys.
+    pub const MACHINE_CODE: Self = Self {
+        name: "a machine's code",
+        advice: "Owners compare those codes during `outvote gather`, and scripts pass them with --expect",
+        matches: |text| text.is_code(&[12]),
+    };
+
+    /// Guesses the kind from the form of a text.
     #[must_use]
     pub fn of(text: &str) -> Option<Self> {
-        let mut cleaned = clean(text);
-        cleaned.make_ascii_lowercase();
-        let joined = Zeroizing::new(cleaned.replace(' ', ""));
-        let words = words(&cleaned);
-        let starts_with_secret = |text: &str| {
-            text.bytes().filter(|byte| *byte != b' ').take_while(u8::is_ascii_alphanumeric).count() >= 32
-        };
-        // Ordinary words of the same length have no digits.
-        let is_code = |words: &[&str], lengths: &[usize]| {
-            words.iter().map(|word| word.len()).eq(lengths.iter().copied())
-                && words.iter().all(|word| word.is_ascii())
-                && words.iter().any(|word| word.bytes().any(|byte| byte.is_ascii_digit()))
-        };
-        if joined.contains("consensus_key") || !identity_starts(&joined).is_empty() {
-            Some(Self::PublicIdentity)
-        } else if split_token(&cleaned).is_some_and(|(_, digits)| starts_with_secret(digits)) {
-            Some(Self::JoinToken)
-        } else if joined.contains("#device") || joined.contains("devicesjoin") || is_code(&words, &[4; 3]) {
-            Some(Self::PairingCode)
-        } else if joined.split('#').skip(1).any(starts_with_secret) {
-            Some(Self::InvitationLink)
-        } else if is_code(&words, &[28]) || words.windows(7).any(|groups| is_code(groups, &[4; 7])) {
-            Some(Self::RecoveryCode)
-        } else {
-            is_code(&words, &[12]).then_some(Self::MachineCode)
-        }
+        let shape = Shape::of(text);
+        let own = APPLICATION_KINDS.get().copied().unwrap_or_default();
+        let all = [&[Self::PUBLIC_IDENTITY, Self::JOIN_TOKEN][..], own, &[Self::MACHINE_CODE]].concat();
+        all.into_iter().find(|kind| (kind.matches)(&shape))
     }
 
     /// Returns an error message if `text`, which could not be read as this kind, is of another
     /// kind. The message names the command for that kind, and never repeats the text.
     #[must_use]
     pub fn explain_mix_up(self, text: &str) -> Option<String> {
-        let is_short_code = |kind| matches!(kind, Self::PairingCode | Self::MachineCode);
         let found = Self::of(text).filter(|found| *found != self)?;
-        // A mistyped pairing code without spaces looks like a machine's code.
-        (found != Self::MachineCode || !is_short_code(self))
-            .then(|| format!("this looks like {}, not {}. {}", found.name(), self.name(), found.advice()))
+        Some(format!("this looks like {}, not {}. {}", found.name, self.name, found.advice))
     }
+}
 
-    const fn name(self) -> &'static str {
-        match self {
-            Self::InvitationLink => "an invitation link",
-            Self::JoinToken => "a join token",
-            Self::PublicIdentity => "a replica's public identity",
-            Self::PairingCode => "a code for linking a device",
-            Self::RecoveryCode => "a recovery code",
-            Self::MachineCode => "a machine's code",
-        }
-    }
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-    const fn advice(self) -> &'static str {
-        match self {
-            Self::InvitationLink => "To join the chat with it, run `outvote join 'LINK' --as NAME`",
-            Self::JoinToken => "To add this machine to the cluster with it, run `outvote gather TOKEN`",
-            Self::PublicIdentity => {
-                "Pass it to `outvote committee add`, or to `outvote committee create` for a new cluster"
-            }
-            Self::PairingCode => {
-                "To link this device, run `outvote chat devices join CODE`. On a new machine, first run \
-                 `outvote join --setup-only` with any invitation link"
-            }
-            Self::RecoveryCode => "Keep it secret. To restore your name with it, run `outvote chat recover`",
-            Self::MachineCode => {
-                "Owners compare those codes during `outvote gather`, and scripts pass them with --expect. If \
-                 it is a code for linking a device instead, run `outvote chat devices join CODE`"
-            }
-        }
+    #[test]
+    fn an_application_adds_its_kinds_to_those_of_the_operator_commands() {
+        const VOUCHER: Kind =
+            Kind { name: "a voucher", advice: "Run `shop redeem`", matches: |text| text.is_code(&[3, 3]) };
+        assert_eq!(Kind::of("A7C-9DE"), None);
+        set_application_kinds(&[VOUCHER]);
+        let message = Kind::JOIN_TOKEN.explain_mix_up("A7C-9DE");
+        assert_eq!(
+            message.as_deref(),
+            Some("this looks like a voucher, not a join token. Run `shop redeem`")
+        );
+        assert_eq!(VOUCHER.explain_mix_up("A7C-9DE"), None);
+        assert_eq!(Kind::of("k7qm2xwd9htv"), Some(Kind::MACHINE_CODE));
     }
 }

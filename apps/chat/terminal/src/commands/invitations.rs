@@ -4,6 +4,7 @@ use super::roles::duration;
 use crate::context::{CommandContext, replica_keys};
 use crate::devices::{create_code, offer_linking};
 use crate::error::CommandError;
+use crate::mix_ups;
 use crate::output::CommandOutput;
 use clap::{Args, value_parser};
 use outvote::protocol::WallTime;
@@ -18,7 +19,6 @@ use outvote_chat_client::rooms::{check_same_chat, parse_link};
 use outvote_chat_client::session::{Sent, unexpected_response};
 use outvote_operator::unstable::console::note;
 use outvote_operator::unstable::links;
-use outvote_text::pasted::Kind;
 use outvote_util::shell::shell_word;
 use outvote_util::words::format_duration;
 use serde_json::json;
@@ -245,7 +245,7 @@ impl Withdraw {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let of_link = || Invitation::parse(&self.invitation).map(|invitation| invitation.ticket.public_key());
         let key = PublicKey::from_hex(&self.invitation).or_else(of_link).ok_or_else(|| {
-            CommandError::usage(Kind::InvitationLink.explain_mix_up(&self.invitation).unwrap_or_else(|| {
+            CommandError::usage(mix_ups::explain(mix_ups::INVITATION_LINK, &self.invitation).unwrap_or_else(|| {
                 "expected a complete invitation link or its key. Run `outvote chat invitations ROOM` to list the keys".into()
             }))
         })?;
@@ -257,14 +257,15 @@ impl Withdraw {
 pub(super) fn read(text: &str) -> Option<Result<Invitation, CommandError>> {
     let is_link = text.contains("://") || text.len() > outvote_chat::MAX_NAME_BYTES && !text.starts_with('@');
     // A room name is sent to the replicas, which must never see a recovery code.
-    let is_secret = Kind::of(text) == Some(Kind::RecoveryCode) && RecoveryCode::parse(text).is_some();
+    let is_secret =
+        mix_ups::kind_of(text) == Some(mix_ups::RECOVERY_CODE) && RecoveryCode::parse(text).is_some();
     (is_link || is_secret).then(|| parse(text))
 }
 
 /// Parses an invitation link. If `text` is something else, the error names the command for it.
 pub(super) fn parse(text: &str) -> Result<Invitation, CommandError> {
     parse_link(text).map_err(|error| {
-        Kind::InvitationLink.explain_mix_up(text).map_or_else(|| error.into(), CommandError::usage)
+        mix_ups::explain(mix_ups::INVITATION_LINK, text).map_or_else(|| error.into(), CommandError::usage)
     })
 }
 

@@ -1,9 +1,9 @@
 //! Reads codes and confirmations from standard input, up to a limit.
 
 use crate::error::CommandError;
+use crate::mix_ups;
 use outvote_chat::devices::RecoveryCode;
 use outvote_operator::unstable::console::{END_OF_INPUT, note};
-use outvote_text::pasted::Kind;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, stdin};
 use tokio::task::spawn_blocking;
 
@@ -37,7 +37,7 @@ fn read_recovery_code() -> Result<Option<RecoveryCode>, CommandError> {
     while text.len() <= LIMIT_BYTES {
         let chunk = input.fill_buf().map_err(cannot_read)?.to_vec();
         if chunk.is_empty() {
-            let mix_up = Kind::RecoveryCode.explain_mix_up(&String::from_utf8_lossy(&text));
+            let mix_up = mix_ups::explain(mix_ups::RECOVERY_CODE, &String::from_utf8_lossy(&text));
             return mix_up.map_or(Ok(None), |message| Err(CommandError::usage(message)));
         }
         input.consume(chunk.len());
@@ -50,7 +50,7 @@ fn read_recovery_code() -> Result<Option<RecoveryCode>, CommandError> {
         // A line as short as a pairing code may be the start of a recovery code.
         if is_typed
             && chunk.len() > 32
-            && let Some(message) = Kind::RecoveryCode.explain_mix_up(&String::from_utf8_lossy(&chunk))
+            && let Some(message) = mix_ups::explain(mix_ups::RECOVERY_CODE, &String::from_utf8_lossy(&chunk))
         {
             return Err(CommandError::usage(message));
         }

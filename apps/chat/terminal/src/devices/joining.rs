@@ -3,13 +3,13 @@
 use super::setup::{Label, check_folder};
 use crate::context::CommandContext;
 use crate::error::CommandError;
+use crate::mix_ups;
 use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::devices::OfferCode;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::devices::LinkProgress;
 use outvote_operator::unstable::console::note;
-use outvote_text::pasted::Kind;
 use outvote_util::shell::shell_word;
 use serde_json::json;
 
@@ -29,7 +29,7 @@ impl Join {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let text = self.code.join(" ");
         let code = OfferCode::parse(&text).ok_or_else(|| {
-            CommandError::usage(Kind::PairingCode.explain_mix_up(&text).unwrap_or_else(|| {
+            CommandError::usage(mix_ups::explain(mix_ups::PAIRING_CODE, &text).unwrap_or_else(|| {
                 "that is not a code for linking a device, which has 12 letters and digits. Run `outvote chat devices \
                  add` on your other device to get one"
                     .into()

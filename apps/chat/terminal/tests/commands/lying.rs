@@ -7,15 +7,11 @@
 #![allow(dead_code, reason = "each test file uses its part")]
 
 use outvote::committee::ReplicaId;
-use outvote::{CommitteeFile, KeyFile, KeyPair, KeyRole, NodeDir, read_committee};
+use outvote::protocol::Operation;
+use outvote::{Answer, Digest, KeyFile, KeyRole, NodeDir, load_committee};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_crypto::sign_body;
+use outvote_testkit::impostor::{Impostor, Original, Script};
 use outvote_testkit::{Demo, Ended};
-use outvote_transport::{
-    ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind, connect_client,
-};
-use outvote_types::client::{ToClient, ToReplica};
-use outvote_types::{Answer, Digest, Domain, PublicKey, ResponseStatement, decode, encode};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -23,7 +19,6 @@ use std::net::TcpListener;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use tokio::runtime::Runtime;
-use tokio::sync::mpsc;
 
 /// The directory of the deceived clients. Its committee file has the addresses of the proxies.
 pub(super) const DECEIVED: &str = "deceived";
@@ -46,7 +41,7 @@ struct Shared {
 pub(super) struct LyingReplicas<'a> {
     demo: &'a Demo,
     shared: Arc<Mutex<Shared>>,
-    _links: Vec<Links>,
+    _impostors: Vec<Impostor>,
     _runtime: Runtime,
 }
 
@@ -56,7 +51,7 @@ impl<'a> LyingReplicas<'a> {
         let file = read_committee(&path).unwrap();
         let mut text = fs::read_to_string(&path).unwrap();
         let listeners: Vec<TcpListener> =
-            file.addresses.iter().map(|_| bind("127.0.0.1:0".parse().unwrap()).unwrap()).collect();
+            file.addresses.iter().map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
         let addresses: Vec<String> =
             listeners.iter().map(|listener| listener.local_addr().unwrap().to_string()).collect();
         for (real, proxy) in file.addresses.iter().zip(&addresses) {
@@ -69,10 +64,17 @@ impl<'a> LyingReplicas<'a> {
         let start = |(id, listener): (u16, TcpListener)| {
             let _inside = runtime.enter();
             let home = NodeDir::new(demo.stage.path(&format!("demo/replica-{id}")));
-            start_proxy(&file, &addresses, ReplicaId(id), &home, listener, &shared)
+            let original = Original {
+                id: ReplicaId(id),
+                address: file.addresses[usize::from(id)].clone(),
+                link_key: KeyFile::load(&home.link_key(), KeyRole::Link).unwrap(),
+                consensus_key: KeyFile::load(&home.consensus_key(), KeyRole::Consensus).unwrap(),
+            };
+            let script = Arc::new(ChatScript(Arc::clone(&shared)));
+            Impostor::start(&file.committee, &addresses, original, listener, script)
         };
-        let links = (0..).zip(listeners).map(start).collect();
-        Self { demo, shared, _links: links, _runtime: runtime }
+        let impostors = (0..).zip(listeners).map(start).collect();
+        Self { demo, shared, _impostors: impostors, _runtime: runtime }
     }
 
     /// From now on every replica changes its responses in this way. The lie must be deterministic,
@@ -133,113 +135,37 @@ fn arguments<'a>(name: &'a str, words: &[&'a str]) -> Vec<&'a str> {
     [&["chat"], words, &["--as", name, "--home", DECEIVED]].concat()
 }
 
-/// One replica's proxy.
-struct Proxy {
-    /// The address and the link key of the real replica.
-    real: (String, PublicKey),
-    consensus_key: KeyPair,
-    domain: Domain,
-    shared: Arc<Mutex<Shared>>,
-}
+/// Records the chat's traffic, and applies the current lie.
+struct ChatScript(Arc<Mutex<Shared>>);
 
-fn start_proxy(
-    file: &CommitteeFile,
-    addresses: &[String],
-    me: ReplicaId,
-    home: &NodeDir,
-    listener: TcpListener,
-    shared: &Arc<Mutex<Shared>>,
-) -> Links {
-    let committee = &file.committee;
-    // The proxies take each other for the members, so that they never disturb a real replica.
-    let members = committee.members.iter().zip(addresses);
-    let members =
-        members.map(|(member, address)| PeerAddress { link_key: member.link_key, address: address.clone() });
-    let config = LinksConfig {
-        me,
-        cluster: committee.into(),
-        members: members.collect(),
-        limits: Limits::default(),
-        urgent: None,
-    };
-    let link_key = LinkKey::new(KeyFile::load(&home.link_key(), KeyRole::Link).unwrap());
-    let (gateway, mut clients) = mpsc::channel(64);
-    let links = Links::start(config, &link_key, listener, Arc::new(|_: LinkEvent| {}), Some(gateway));
-    let proxy = Arc::new(Proxy {
-        real: (file.addresses[me.index()].clone(), committee.members[me.index()].link_key),
-        consensus_key: KeyFile::load(&home.consensus_key(), KeyRole::Consensus).unwrap(),
-        domain: committee.domain(),
-        shared: Arc::clone(shared),
-    });
-    tokio::spawn(async move {
-        while let Some(client) = clients.recv().await {
-            tokio::spawn(Arc::clone(&proxy).serve(client));
-        }
-    });
-    links.unwrap()
-}
+impl Script for ChatScript {
+    fn frame(&self, frame: &[u8]) {
+        self.0.lock().unwrap().traffic.push(frame.to_vec());
+    }
 
-impl Proxy {
-    async fn serve(self: Arc<Self>, client: ClientConnection) {
-        let ClientConnection { reader: mut from_client, writer: mut to_client, .. } = client;
-        let connected = connect_client(&self.real.0, self.real.1, &Limits::default()).await;
-        let Ok((mut from_replica, mut to_replica)) = connected else { return };
-        let requests = async {
-            while let Ok(Some(frame)) = from_client.next().await {
-                self.record(&frame);
-                if to_replica.send(&[frame]).await.is_err() {
-                    return;
-                }
-            }
-        };
-        let responses = async {
-            while let Ok(Some(frame)) = from_replica.next().await {
-                self.shared.lock().unwrap().traffic.push(frame.clone());
-                if to_client.send(&[self.altered(&frame).unwrap_or(frame)]).await.is_err() {
-                    return;
-                }
-            }
-        };
-        tokio::select! {
-            () = requests => {}
-            () = responses => {}
+    fn query(&self, bytes: &[u8]) {
+        self.0.lock().unwrap().queries.extend(unsigned(bytes).map(|query| (Digest::of(bytes), query)));
+    }
+
+    fn operation(&self, operation: &Operation) {
+        if !operation.query {
+            self.0.lock().unwrap().operations.extend(ChatOperation::decode(&operation.payload).ok());
         }
     }
 
-    fn record(&self, frame: &[u8]) {
-        let mut shared = self.shared.lock().unwrap();
-        shared.traffic.push(frame.to_vec());
-        match decode(frame) {
-            Ok(ToReplica::Query { query: bytes, .. }) => {
-                shared.queries.extend(unsigned(&bytes).map(|query| (Digest::of(&bytes), query)));
-            }
-            Ok(ToReplica::Submit(requests)) => {
-                let all = requests.iter().flat_map(|request| request.body.operations.iter());
-                let writes = all.filter(|operation| !operation.query);
-                shared.operations.extend(writes.filter_map(|one| ChatOperation::decode(&one.payload).ok()));
-            }
-            _ => {}
-        }
-    }
-
-    /// Returns the frame that replaces this one, if the lie changes it.
-    fn altered(&self, frame: &[u8]) -> Option<Vec<u8>> {
-        let ToClient::Answer { id, outcome, answer } = decode(frame).ok()? else { return None };
-        let (lie, query) = {
-            let shared = self.shared.lock().unwrap();
-            (shared.lie.clone()?, shared.queries.get(&outcome.body.question)?.clone())
-        };
-        let truth = ChatAnswer::parse(&answer).ok()?;
+    fn forge(&self, query: Digest, truth: &Answer) -> Option<Answer> {
+        let shared = self.0.lock().unwrap();
+        let lie = shared.lie.clone()?;
+        let query = shared.queries.get(&query)?.clone();
+        drop(shared);
+        let truth = ChatAnswer::parse(truth).ok()?;
         let mut forged = truth.clone();
         lie(&query, &mut forged);
         if forged == truth {
             return None;
         }
-        self.shared.lock().unwrap().altered += 1;
-        let answer = Answer::done(forged.encode());
-        let body = ResponseStatement { answer: answer.digest(), ..outcome.body };
-        let outcome = sign_body(&self.consensus_key, &self.domain, body);
-        Some(encode(&ToClient::Answer { id, outcome, answer }))
+        self.0.lock().unwrap().altered += 1;
+        Some(Answer::done(forged.encode()))
     }
 }
 

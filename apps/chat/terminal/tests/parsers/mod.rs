@@ -2,6 +2,7 @@
 
 mod logs;
 mod messengers;
+mod mix_ups;
 mod plans;
 mod repeated_exports;
 mod twelve_hours;

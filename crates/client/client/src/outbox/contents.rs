@@ -1,5 +1,5 @@
 //! The contents of an outbox and the assignment of nonces to its requests. The test vectors in
-//! `vectors/outbox.json` ensure that the web app's outbox follows the same rules.
+//! `vectors/outbox.json` ensure that an outbox in JavaScript follows the same rules.
 
 use outvote_types::limits::NONCE_WINDOW;
 use serde::{Deserialize, Serialize};
@@ -180,7 +180,7 @@ mod tests {
 
     const NOW_S: u64 = 1_000;
 
-    /// The web app's outbox is tested with the same vectors.
+    /// An outbox in JavaScript is tested with the same vectors.
     #[derive(Deserialize)]
     struct Vectors {
         cases: Vec<Case>,

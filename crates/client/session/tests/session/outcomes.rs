@@ -181,7 +181,7 @@ fn partial_results_of_a_multi_operation_request_are_not_an_outcome() {
 fn a_rejection_needs_two_replicas_and_includes_the_reason() {
     // E2: also where the application's word is one that replicas have for bytes that are no
     // request, or for new sessions.
-    for code in ["no-such-room", "invalid", "too-many-new-sessions"] {
+    for code in ["no-such-account", "invalid", "too-many-new-sessions"] {
         let mut cluster = Cluster::new(4);
         let (mut session, _, request) = one_in_flight(&cluster);
         let no = Answer::refused(code, "there is no room of that name");

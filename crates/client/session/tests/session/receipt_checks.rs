@@ -220,7 +220,7 @@ fn another_committee_rejects_the_receipt() {
 fn a_refused_operation_has_a_receipt_that_says_so() {
     let mut cluster = Cluster::new(4);
     let asked = request(&cluster, &key(1), 1, &["enter"]);
-    let no = Answer::refused("no-such-room", "there is no \"room\" of that name\n");
+    let no = Answer::refused("no-such-account", "there is no \"account\" of that name\n");
     let block = cluster
         .block(core::slice::from_ref(&asked), vec![result(&asked, 0, ResultKind::Refused, no.clone())]);
     let parts = [0, 1].map(|replica| cluster.parts(replica, &[&block], 0, 0));

@@ -135,7 +135,7 @@ impl Gather {
         let text = self.token.join(" ");
         let token = pasted::find_token(&text, JoinToken::parse).unwrap_or(Err(TokenError::NotAToken));
         let explain =
-            |error: TokenError| Kind::JoinToken.explain_mix_up(&text).unwrap_or_else(|| error.to_string());
+            |error: TokenError| Kind::JOIN_TOKEN.explain_mix_up(&text).unwrap_or_else(|| error.to_string());
         token.map(Some).map_err(|error| Failure::usage(explain(error)))
     }
 }
@@ -145,7 +145,7 @@ fn code(text: &str) -> Result<String, String> {
     if code.len() == CODE_LENGTH && code.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         return Ok(code);
     }
-    Err(Kind::MachineCode.explain_mix_up(text).unwrap_or_else(|| format!(
+    Err(Kind::MACHINE_CODE.explain_mix_up(text).unwrap_or_else(|| format!(
         "a code has {CODE_LENGTH} letters and digits. `outvote gather --print-code` prints a machine's code"
     )))
 }
