@@ -24,7 +24,7 @@ const DAMAGE_SHOWN_MAX: usize = 20;
 ///
 /// A later run into the same directory replaces the backup, and copies only new or damaged files.
 /// The backup is not encrypted, and has the replica's secret keys. It also has the keys of each
-/// user of this directory who has not saved a recovery code.
+/// user of this directory who has no other means of recovery.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote backup /mnt/backup/ada --home ./ada")]
 pub struct Backup {

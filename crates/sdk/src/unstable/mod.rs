@@ -2,8 +2,8 @@
 //!
 //! This module needs the Cargo feature `unstable`. Any release may change or remove its items.
 
-pub mod blocks;
 #[cfg(feature = "sandbox")]
+pub mod blocks;
 #[cfg(feature = "directory")]
 pub mod directory;
 pub mod encoding;

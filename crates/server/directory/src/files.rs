@@ -75,7 +75,7 @@ pub enum Forgetting {
 }
 
 /// The extension of the empty file beside a user's key in [`ReplicaFile::ClientIdentities`] that
-/// says that the user has a recovery code elsewhere. Backups leave out the files of such a user.
+/// says that the user can recover without this file. Backups leave out the files of such a user.
 pub const RECOVERABLE: &str = "recoverable";
 
 /// A row of the list.

@@ -16,7 +16,7 @@ export function committeeIn(cluster: Json): Committee {
   const text = field(cluster, 'committee');
   const bytes = typeof text === 'string' ? fromHex(text) : null;
   if (bytes === null) {
-    throw new CommitteeError('the server did not say which machines run the chat');
+    throw new CommitteeError('the server did not say which machines run the cluster');
   }
   const committee = decodeCommittee(bytes);
   const fields: [string, Uint8Array][] = [
@@ -45,7 +45,7 @@ export async function verifyCommitteeChain(description: Json): Promise<Committee
   const proofs = (Array.isArray(listed) ? listed : []).map((one) => readEpochChangeProof(bytesOf(String(one))));
   const proven = await followEpochChanges(fromHex(String(field(description, 'first_committee'))) ?? shown.bytes, proofs);
   if (!areEqual(proven.digest, shown.digest)) {
-    throw new CommitteeError('the server could not prove which machines run the chat');
+    throw new CommitteeError('the server could not prove which machines run the cluster');
   }
   return proven;
 }

@@ -1,5 +1,5 @@
 /**
- * Decodes handovers, with which a committee authorises a new cluster to continue the chat. This
+ * Decodes handovers, with which a committee authorises a new cluster to continue its state. This
  * mirrors `crates/engine/crypto/src/handover.rs`.
  */
 

@@ -10,7 +10,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-/// Copies `client/` without the files of the users who have a recovery code, and adds the names of
+/// Copies `client/` without the files of the users who can recover otherwise, and adds the names of
 /// the files to `copied`. It copies nothing if no user is left.
 pub(super) fn copy(
     from: &Path,
