@@ -195,8 +195,9 @@ impl Node {
     async fn begin(self) -> Result<RunningNode, NodeError> {
         let Self { home, settings, application, rules, mut web, listeners, ignores_snapshot, .. } = self;
         let check_marker = || if ignores_snapshot { Ok(()) } else { refuse_after_snapshot(&home) };
-        // Refuse early, because the new cluster may have taken the ports, and that error would mislead.
-        // A snapshot can still be saved until the directory is locked, so `open_to_run` checks again.
+        // Refuse early, because the new cluster may have taken the ports, and that error would
+        // mislead. Until the directory is locked, a snapshot can still be saved, so `open_to_run`
+        // has to check again.
         check_marker()?;
         check_settings(&settings)?;
         let (roster, keys, identity) = load_identity(&home)?;

@@ -72,8 +72,8 @@ impl ProvenKeys {
         committee.members.iter().any(|member| table.has(id, &member.consensus_key))
     }
 
-    /// R16: returns true if the application is private and the connection is a member's. A member is
-    /// exempt from privacy, because it stores the same blocks.
+    /// R16: returns true if the application is private and the connection is a member's. A member
+    /// is exempt from privacy, because it stores the same blocks.
     pub(super) fn is_exempt_member(&self, id: ConnectionId, committee: &Committee) -> bool {
         self.is_private && self.is_member(id, committee)
     }
