@@ -51,6 +51,32 @@ impl StatusPart for Downloads {
     }
 }
 
+#[test]
+fn the_replicas_own_names_cannot_be_registered() {
+    #[derive(Default, Serialize, Deserialize)]
+    struct Disk {}
+
+    impl Section for Disk {
+        const NAME: &'static str = "disk";
+        const KEYS: &'static [(&'static str, &'static str)] = &[];
+
+        fn check(&self) -> Result<(), String> {
+            Ok(())
+        }
+    }
+
+    impl StatusPart for Disk {
+        const NAME: &'static str = "disk";
+
+        fn notes(&self) -> Vec<Note> {
+            Vec::new()
+        }
+    }
+
+    assert!(std::panic::catch_unwind(register_section::<Disk>).is_err());
+    assert!(std::panic::catch_unwind(register_status_part::<Disk>).is_err());
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_has_the_section_with_which_it_started() {
     register_section::<Prices>();

@@ -1,9 +1,10 @@
 //! The extension points for applications. `outvote::unstable` sorts them by job, and describes
 //! them.
 
+pub use crate::config::register_section;
 pub use crate::process::{
-    AppFile, Note, Section, StatusPart, register_files, register_section, register_status_part, status_notes,
-    status_part, status_part_names,
+    AppFile, Note, Section, StatusPart, register_files, register_status_part, status_notes, status_part,
+    status_part_names,
 };
 pub use crate::serving::{
     Attestation, ClientCall, Connection, SendError, Subject, approve_rules, attest, broadcast, is_reachable,

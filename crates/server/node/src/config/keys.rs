@@ -6,7 +6,7 @@ use super::disk::DISK_KEYS;
 use super::limits::LIMIT_KEYS;
 use super::overlay::OVERLAY_KEYS;
 use super::recovery::RECOVERY_KEYS;
-use crate::process::registered_sections;
+use crate::process::{Section, add_section, registered_sections};
 use crate::serving::BLOB_KEYS;
 use outvote_session::PARAMETERS;
 use std::collections::BTreeMap;
@@ -103,21 +103,36 @@ const HTTPS_KEYS: &[(&str, &str)] = &[
     ("acme_root", "A PEM file with the root certificates of acme_directory. Defaults to the system's roots."),
 ];
 
-/// Returns the keys that the generated file does not contain, by section, with their descriptions.
-/// The application's sections are among them.
+/// The replica's own keys that the generated file does not contain, by section, with their
+/// descriptions.
+const OPTIONAL_SECTIONS: [(&str, &[(&str, &str)]); 7] = [
+    ("backup", BACKUP_KEYS),
+    ("blobs", BLOB_KEYS),
+    ("disk", DISK_KEYS),
+    ("https", HTTPS_KEYS),
+    ("limits", LIMIT_KEYS),
+    ("overlay", OVERLAY_KEYS),
+    ("recovery", RECOVERY_KEYS),
+];
+
+/// Returns the replica's and the application's keys that the generated file does not contain, by
+/// section, with their descriptions.
 #[must_use]
 pub fn optional_sections() -> BTreeMap<&'static str, &'static [(&'static str, &'static str)]> {
-    let mut sections = BTreeMap::from([
-        ("backup", BACKUP_KEYS),
-        ("blobs", BLOB_KEYS),
-        ("disk", DISK_KEYS),
-        ("https", HTTPS_KEYS),
-        ("limits", LIMIT_KEYS),
-        ("overlay", OVERLAY_KEYS),
-        ("recovery", RECOVERY_KEYS),
-    ]);
-    sections.extend(registered_sections().into_iter().map(|(name, section)| (name, section.keys)));
-    sections
+    let registered = registered_sections().into_iter().map(|(name, section)| (name, section.keys));
+    OPTIONAL_SECTIONS.into_iter().chain(registered).collect()
+}
+
+/// Makes this process accept and check a section whenever it loads a replica's settings.
+/// Registering a section again changes nothing.
+///
+/// # Panics
+/// Panics if the replica has a section with this name, or if the default value is not a TOML table.
+pub fn register_section<S: Section>() {
+    let is_taken = KEYS.iter().any(|(name, ..)| *name == S::NAME)
+        || OPTIONAL_SECTIONS.iter().any(|(name, _)| *name == S::NAME);
+    assert!(!is_taken, "the replica has its own section [{}]: choose another name", S::NAME);
+    add_section::<S>();
 }
 
 /// Renders `values`, which has one table per section, as a `config.toml` with comments.

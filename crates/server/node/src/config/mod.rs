@@ -19,7 +19,7 @@ mod settings;
 pub use backup::{BACKUP_KEYS, BackupConfig, Options};
 pub use disk::DiskConfig;
 pub use https::{HttpsConfig, HttpsHost};
-pub use keys::optional_sections;
+pub use keys::{optional_sections, register_section};
 pub use limits::{ForgetAfter, LimitSettings};
 pub use overlay::OverlayConfig;
 #[cfg(feature = "http")]

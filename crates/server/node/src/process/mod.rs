@@ -43,10 +43,10 @@ pub(crate) use disk_space::{DiskSpace, PeerDisks};
 pub(crate) use disk_watch::{DiskWatch, Writer};
 pub use error::NodeError;
 pub use extension::{
-    AppFile, Note, Section, StatusPart, register_files, register_section, register_status_part, status_notes,
-    status_part, status_part_names,
+    AppFile, Note, Section, StatusPart, register_files, register_status_part, status_notes, status_part,
+    status_part_names,
 };
-pub(crate) use extension::{AppSections, StatusParts, entry_in, registered_sections};
+pub(crate) use extension::{AppSections, StatusParts, add_section, entry_in, registered_sections};
 pub(crate) use identity::{Identities, Identity};
 pub(crate) use locked::locked;
 pub(crate) use outvote_membership::NOT_A_MEMBER;

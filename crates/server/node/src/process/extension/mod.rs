@@ -9,8 +9,8 @@ mod status_parts;
 
 pub(crate) use files::entry_in;
 pub use files::{AppFile, register_files};
-pub(crate) use sections::{AppSections, registered_sections};
-pub use sections::{Section, register_section};
+pub use sections::Section;
+pub(crate) use sections::{AppSections, add_section, registered_sections};
 pub(crate) use status_parts::StatusParts;
 pub use status_parts::{
     Note, StatusPart, register_status_part, status_notes, status_part, status_part_names,

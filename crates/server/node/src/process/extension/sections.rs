@@ -27,12 +27,8 @@ pub trait Section: Default + Serialize + DeserializeOwned {
     fn check(&self) -> Result<(), String>;
 }
 
-/// Makes this process accept and check a section whenever it loads a replica's settings.
-/// Registering a section again changes nothing.
-///
-/// # Panics
-/// Panics if the section's default value is not a TOML table.
-pub fn register_section<S: Section>() {
+/// Registers a section whose name the caller has checked.
+pub(crate) fn add_section<S: Section>() {
     let defaults = Table::try_from(S::default());
     assert!(defaults.is_ok(), "the section [{}] must be a struct that TOML can represent", S::NAME);
     let section = Registered {

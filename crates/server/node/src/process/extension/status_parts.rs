@@ -4,7 +4,7 @@ use crate::process::status::tolerant;
 use crate::process::{Status, locked};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
@@ -37,9 +37,16 @@ pub struct Note {
 
 /// Makes this process keep a part when it reads a status, and show it in `status --output json` and
 /// `doctor`. Registering a part again changes nothing.
+///
+/// # Panics
+/// Panics if the status has a field with this name.
 pub fn register_status_part<P: StatusPart>() {
     let notes: Notes = |status| status_part::<P>(status).map(|part| part.notes()).unwrap_or_default();
     locked(&REGISTERED).insert(P::NAME, notes);
+    // A status reads its own fields first, so only a free name reaches the parts.
+    let sample = Status::from_json(json!({(P::NAME): {}}).to_string()).unwrap_or_default();
+    let is_free = sample.app_parts.0.contains_key(P::NAME);
+    assert!(is_free, "the status has its own field `{}`: choose another name", P::NAME);
 }
 
 /// Returns the application's part of a status, if the replica has published one.
