@@ -1,5 +1,5 @@
-//! `cargo xtask workspace-hack`: generates the dependencies of `crates/support/workspace-hack`. They are
-//! the crates of `cargo run` to which the rest of the workspace adds features.
+//! `cargo xtask workspace-hack`: generates the dependencies of `crates/support/workspace-hack`.
+//! They are the crates of `cargo run` to which the rest of the workspace adds features.
 
 use crate::process::{cargo, output};
 use crate::tree::Tree;

@@ -1,5 +1,6 @@
 //! Runs each replica's budgets for clients' requests (P17), as the client connections of a real
-//! node do. The waiting of requests for their turn (P14) has a cost model in `crates/engine/admission`.
+//! node do. The waiting of requests for their turn (P14) has a cost model in
+//! `crates/engine/admission`.
 
 use crate::machine::Machine;
 use crate::world::World;

@@ -155,7 +155,7 @@ impl Submitter {
                 Stage::Forged(batch) => {
                     self.verify_rest(batch, None, turns);
                     // P9: verify nothing more, because `fault` is about to end this connection.
-                    std::future::pending().await
+                    return std::future::pending().await;
                 }
             };
         }
