@@ -107,8 +107,17 @@ enum Command {
     Attack(commands::laboratory::Attack),
 }
 
+/// The commands that the help lists before the operator commands, under each heading.
+const OWN_COMMANDS: [outvote_operator::help::Group; 5] = [
+    ("Everyday commands", &["demo", "chat", "join"]),
+    ("Setup commands", &["advise"]),
+    ("Proof commands", &["receipt"]),
+    ("Application commands", &["kv"]),
+    ("Testing and benchmark commands", &["traitor", "sim", "twins", "mutate", "bench", "growth", "attack"]),
+];
+
 fn command_parser() -> clap::Command {
-    outvote_operator::help::grouped(Arguments::command())
+    outvote_operator::help::grouped(Arguments::command(), &OWN_COMMANDS)
 }
 
 /// Parses the command line. Options without a command are passed to `demo`, as in `outvote --port

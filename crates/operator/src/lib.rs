@@ -8,14 +8,14 @@
 //!
 //! ```no_run
 //! # use outvote::{Answer, Application, Context, StateReader, StateWriter};
-//! # struct Chat;
-//! # impl Application for Chat {
+//! # struct Shop;
+//! # impl Application for Shop {
 //! #     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer { todo!() }
 //! #     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer { todo!() }
 //! #     fn logic(&self) -> outvote::application::Logic { outvote::logic!() }
 //! # }
 //! fn main() -> std::process::ExitCode {
-//!     outvote_operator::main("my-chat", || Chat)
+//!     outvote_operator::main("my-shop", || Shop)
 //! }
 //! ```
 //!
@@ -29,29 +29,29 @@
 //! # Run it on four machines
 //!
 //! ```sh
-//! my-chat gather --address ada.example.org:4100         # prints a token for the others
-//! my-chat gather TOKEN --address ben.example.org:4100   # on each of the other machines
+//! my-shop gather --address ada.example.org:4100         # prints a token for the others
+//! my-shop gather TOKEN --address ben.example.org:4100   # on each of the other machines
 //! ```
 //!
 //! The owners then compare four codes. To set up the cluster by hand instead:
 //!
 //! ```sh
 //! # On each machine: create keys, and send the public identity file to one operator.
-//! my-chat init --address ada.example.org:4100 --output json > ada.json
+//! my-shop init --address ada.example.org:4100 --output json > ada.json
 //!
 //! # That operator creates the committee file, which lists the replicas, and sends it to everyone.
-//! my-chat committee create ada.json ben.json cy.json dee.json -o committee.toml
+//! my-shop committee create ada.json ben.json cy.json dee.json -o committee.toml
 //!
 //! # On each machine: install the committee file and start the replica.
-//! cp committee.toml my-chat-data/config/
-//! my-chat start
+//! cp committee.toml my-shop-data/config/
+//! my-shop start
 //!
 //! # In another terminal:
-//! my-chat status
+//! my-shop status
 //! ```
 //!
-//! A replica keeps its keys, settings and data in its replica directory. That is `./my-chat-data`
-//! for a program named `my-chat`, unless `--home` or the environment variable `OUTVOTE_HOME`
+//! A replica keeps its keys, settings and data in its replica directory. That is `./my-shop-data`
+//! for a program named `my-shop`, unless `--home` or the environment variable `OUTVOTE_HOME`
 //! selects another directory. Clients need only `committee.toml`.
 //!
 //! With the Cargo feature `overlay`, replicas need no public address: leave out `--address`, and

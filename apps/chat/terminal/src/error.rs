@@ -145,6 +145,10 @@ impl From<Error> for CommandError {
 fn with_advice(error: DirError) -> Failure {
     let message = match &error {
         DirError::Pending => format!("{error} (see `outvote chat history` or `outvote status`)"),
+        DirError::Discovery { .. } => format!(
+            "{error}, or pass an address from a member's `outvote committee show` to `outvote join` with \
+             --from HOST:PORT"
+        ),
         DirError::UnknownIdentity { name, .. } => {
             format!("{error}. To create it, run `outvote chat register {}`", shell_word(name))
         }

@@ -21,8 +21,8 @@ const FIRST_POSITION: usize = 500;
 ///
 /// ```no_run
 /// # use outvote::{Answer, Application, Context, StateReader, StateWriter};
-/// # struct Chat;
-/// # impl Application for Chat {
+/// # struct Shop;
+/// # impl Application for Shop {
 /// #     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer { todo!() }
 /// #     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer { todo!() }
 /// #     fn logic(&self) -> outvote::application::Logic { outvote::logic!() }
@@ -33,7 +33,7 @@ const FIRST_POSITION: usize = 500;
 /// use std::process::ExitCode;
 ///
 /// #[derive(Parser)]
-/// #[command(name = "my-chat")]
+/// #[command(name = "my-shop")]
 /// enum Arguments {
 ///     /// Sends a message.
 ///     Send { text: String },
@@ -44,7 +44,7 @@ const FIRST_POSITION: usize = 500;
 /// fn main() -> ExitCode {
 ///     match Arguments::parse() {
 ///         Arguments::Send { text } => send(&text),
-///         Arguments::Operator(command) => Program::new("my-chat", || Chat).run(command),
+///         Arguments::Operator(command) => Program::new("my-shop", || Shop).run(command),
 ///     }
 /// }
 /// ```
@@ -95,7 +95,7 @@ impl Subcommand for Command {
 /// Returns the command line of a program that has no commands of its own.
 pub(crate) fn parser(name: &'static str) -> clap::Command {
     let program = clap::Command::new(name).subcommand_required(true).arg_required_else_help(true);
-    help::grouped(Command::augment_subcommands(program))
+    help::grouped(Command::augment_subcommands(program), &[])
 }
 
 /// Returns the operator commands for the program whose command is `parent`.

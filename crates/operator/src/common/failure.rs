@@ -183,10 +183,6 @@ impl From<Error> for Failure {
             Error::Queued { .. } => Self::pending(error),
             Error::Pending => Self::pending(format!("{error} (see `outvote status`)")),
             Error::DemoStopped => Self::failed(format!("{error}, using the same --home if you passed one")),
-            Error::Discovery { .. } => Self::failed(format!(
-                "{error}, or pass an address from a member's `outvote committee show` to `outvote join` with \
-                 --from HOST:PORT"
-            )),
             Error::AccessDenied { .. } => {
                 Self::usage(format!("{error}. To use another directory, pass it with --home"))
             }

@@ -39,7 +39,7 @@ pub struct Program {
 impl Program {
     /// Describes a program with one application.
     ///
-    /// `name` is the command that users type. Messages use it, as in "run `my-chat doctor`".
+    /// `name` is the command that users type. Messages use it, as in "run `my-shop doctor`".
     /// `application` creates your application. Commands call it for each replica that they open,
     /// and to read its [rules version](Application::newest_rules), with which a new cluster starts.
     #[must_use]

@@ -5,7 +5,8 @@
 //! message and the exit code. Errors of the client and of the directory convert into one.
 //!
 //! ```no_run
-//! use outvote_operator::unstable::commands::{ClusterStatus, Failure, HomeDir, runtime, unless_stopped};
+//! use outvote_operator::unstable::commands::{ClusterStatus, Failure, HomeDir};
+//! use outvote_operator::unstable::commands::{runtime, unless_stopped};
 //! use outvote_operator::unstable::console;
 //!
 //! /// Fails unless every replica responds.
@@ -21,7 +22,7 @@
 //!             let client = self.home.dir().connect(None).await?;
 //!             let status = ClusterStatus::fetch(&client, &self.home.machine_names()).await?;
 //!             match status.replicas.iter().find(|replica| !replica.reachable) {
-//!                 Some(replica) => Err(Failure::failed(format!("replica {} is offline", replica.id))),
+//!                 Some(one) => Err(Failure::failed(format!("replica {} is offline", one.id))),
 //!                 None => console::line("every replica responds"),
 //!             }
 //!         }))

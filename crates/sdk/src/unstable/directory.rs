@@ -7,11 +7,13 @@
 //! | Connect, and follow membership changes | [`ClientDir::connect`] |
 //! | Keep the users' keys | [`ClientDir::identities`] |
 //! | Execute a request once, even across a crash | [`Sender`] |
-//! | Keep the application's own files | [`Identity::data_file`], [`ClientDir::application_path`] and [`files`] |
+//! | Keep a file of your own for each user | [`Identity::data_file`] and [`files`] |
+//! | Keep one for all users | [`ClientDir::application_path`] |
 //! | Follow a cluster that has lost its quorum | [`ClientDir::attendance`] and [`Successor`] |
 //!
 //! ```no_run
-//! use outvote_sdk::unstable::directory::{ClientDir, ClusterLocator, Error, Sender, files, settled};
+//! use outvote_sdk::unstable::directory::{ClientDir, ClusterLocator, Error, Sender};
+//! use outvote_sdk::unstable::directory::{files, settled};
 //!
 //! async fn order(locator: &ClusterLocator, item: &str) -> Result<(), Error> {
 //!     let dir = ClientDir::new("shop-data");
