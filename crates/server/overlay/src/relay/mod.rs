@@ -17,7 +17,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use hyper::upgrade::OnUpgrade;
 use iroh_relay::KeyCache;
-use iroh_relay::http::{CLIENT_AUTH_HEADER, ProtocolVersion, RELAY_PATH, RELAY_PROBE_PATH};
+use iroh_relay::http::{CLIENT_AUTH_HEADER, ProtocolVersion, RELAY_PROBE_RELATIVE_PATH, RELAY_RELATIVE_PATH};
 use iroh_relay::protos::handshake::{self, Mechanism};
 use iroh_relay::server::client::Config;
 use iroh_relay::server::clients::Clients;
@@ -86,8 +86,8 @@ impl Relay {
     /// client's address as `ConnectInfo<IpAddr>`.
     pub fn router(&self) -> Router {
         Router::new()
-            .route(RELAY_PATH, get(upgrade))
-            .route(RELAY_PROBE_PATH, get(async || StatusCode::OK))
+            .route(&format!("/{RELAY_RELATIVE_PATH}"), get(upgrade))
+            .route(&format!("/{RELAY_PROBE_RELATIVE_PATH}"), get(async || StatusCode::OK))
             .with_state(self.clone())
     }
 
@@ -100,6 +100,7 @@ impl Relay {
         signature: Option<HeaderValue>,
     ) -> Result<(), String> {
         let mut socket = Socket::new(upgrade.await.map_err(|error| with_causes(&error))?, slot)?;
+        #[expect(deprecated, reason = "its successor needs protocol 3, which `negotiate` does not select")]
         let proof =
             handshake::serverside(&mut socket, signature).await.map_err(|error| with_causes(&error))?;
         // A lying relay can pass this relay's challenge to an endpoint, and log in with the answer.
@@ -158,7 +159,10 @@ pub fn negotiate(headers: &HeaderMap) -> Option<(String, ProtocolVersion)> {
         return None;
     }
     let offered = text(header::SEC_WEBSOCKET_PROTOCOL)?.split(',');
-    let version = offered.filter_map(|name| ProtocolVersion::match_from_str(name.trim())).max()?;
+    let known = offered.filter_map(|name| ProtocolVersion::match_from_str(name.trim()));
+    // From version 3, a login signs the URL that the endpoint dialled. This relay does not know all
+    // the URLs that lead to it, so it could not check that signature.
+    let version = known.filter(|version| *version <= ProtocolVersion::V2).max()?;
     let keyed = [text(header::SEC_WEBSOCKET_KEY)?.as_bytes(), WEBSOCKET_GUID].concat();
     let hash = digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, &keyed);
     Some((data_encoding::BASE64.encode(hash.as_ref()), version))
