@@ -20,7 +20,6 @@ const SYNC_ADVICE: &str = "Start the cluster despite the snapshot, wait until al
 /// One member's two signatures for a snapshot. The first certifies the state in which its replica
 /// stopped. The second authorises the holder of the successor key to name the cluster that
 /// continues from that state. A `Consent` contains no secrets.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consent {
     cluster: Digest,

@@ -15,7 +15,6 @@ use std::io::{self, BufWriter, Seek as _};
 use std::path::{Path, PathBuf};
 
 /// A snapshot writer. Dropping it before the snapshot is complete deletes the partial files.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct SnapshotWriter {
     path: PathBuf,

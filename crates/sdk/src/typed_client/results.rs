@@ -10,6 +10,7 @@ use outvote_client::Rejected;
 
 /// Encodes a command or query. Debug builds also decode it again, because a replica's rejection
 /// does not say why decoding failed, and some unsupported serde attributes only fail then.
+#[doc(hidden)]
 pub fn encode_checked<T: Codec>(value: &T) -> Result<Vec<u8>, CodecError> {
     let bytes = value.to_bytes()?;
     if cfg!(debug_assertions) {
@@ -19,6 +20,7 @@ pub fn encode_checked<T: Codec>(value: &T) -> Result<Vec<u8>, CodecError> {
 }
 
 /// Returns the output or the error in a command's result.
+#[doc(hidden)]
 pub fn decode_output<M: StateMachine>(answer: &Answer) -> Result<M::Output, CallError<M>> {
     let output = M::decode_output(success(answer)?).map_err(CallError::Decode)?;
     output.ok_or_else(|| CallError::Decode(CodecError::invalid("the result is a query's response")))
