@@ -41,8 +41,8 @@ struct Arguments {
     /// Compare Outvote's reads with etcd's, with and without concurrent writes.
     #[arg(long)]
     reads: bool,
-    /// Compare writes to a fixed set of keys with a new key for each write. These loads are measured
-    /// for six times `--seconds`.
+    /// Compare writes to a fixed set of keys with a new key for each write. These loads are
+    /// measured for six times `--seconds`.
     #[arg(long)]
     growing_data: bool,
     /// The equal CPU limits, in percent of a core per replica. Defaults to 40. Without a value,

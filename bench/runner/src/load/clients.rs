@@ -147,7 +147,8 @@ impl Worker {
 
     fn start(&mut self) -> Submission {
         let Some(signed_ahead) = &mut self.signed_ahead else {
-            // This is what `Client::submit` does, so the load pays for all that a user's request does.
+            // This is what `Client::submit` does, so the load pays for all that a user's request
+            // does.
             let operations = self.next_operations();
             return self.client.start(operations);
         };

@@ -1,4 +1,5 @@
-//! Checks the program and `examples/verify_receipt.py` with the vectors in `testing/vectors/receipt-vectors.json`.
+//! Checks the program and `examples/verify_receipt.py` with the vectors in
+//! `testing/vectors/receipt-vectors.json`.
 
 use crate::PROGRAM;
 use crate::receipt_search::as_the_program_reads;

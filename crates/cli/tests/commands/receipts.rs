@@ -1,5 +1,5 @@
-//! Runs `examples/verify_receipt.py` alongside the program's own verifier, and checks that both reject
-//! the same receipts.
+//! Runs `examples/verify_receipt.py` alongside the program's own verifier, and checks that both
+//! reject the same receipts.
 
 use crate::PROGRAM;
 use crate::receipt_search::Search;

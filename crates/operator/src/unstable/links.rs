@@ -95,7 +95,8 @@ impl<'a> LinkRoutes<'a> {
             GuestRoutes::connector_to_other_cluster(
                 path,
                 cluster,
-                (&addresses, &self.locator.hints),
+                &addresses,
+                &self.locator.hints,
                 self.new.as_ref(),
             )?
         } else if let Some(new) = &self.new {

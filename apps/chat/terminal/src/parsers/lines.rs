@@ -131,8 +131,8 @@ pub struct LogLines<R> {
 }
 
 impl<R: BufRead> LogLines<R> {
-    /// Creates an iterator over `reader`, which must yield UTF-8. `file` is the name used in errors,
-    /// and `day` is the date of the first line unless the log itself gives one.
+    /// Creates an iterator over `reader`, which must yield UTF-8. `file` is the name used in
+    /// errors, and `day` is the date of the first line unless the log itself gives one.
     pub fn new(reader: R, file: impl Into<String>, day: Option<LogDay>) -> Self {
         let mut days = Days::default();
         days.begin(day);

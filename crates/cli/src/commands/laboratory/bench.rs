@@ -55,8 +55,8 @@ pub(crate) struct Bench {
     /// The size of each operation in bytes.
     #[arg(long, default_value_t = 256)]
     payload: usize,
-    /// The keys that are written: `fixed` overwrites 16,384 keys, while `random` and `growing` write
-    /// a new key each time, in random or ascending order.
+    /// The keys that are written: `fixed` overwrites 16,384 keys, while `random` and `growing`
+    /// write a new key each time, in random or ascending order.
     #[arg(long, default_value = "fixed")]
     keys: Keys,
     /// Measures a public application instead of a private one.

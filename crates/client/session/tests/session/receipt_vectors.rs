@@ -1,5 +1,6 @@
-//! Generates and checks `testing/vectors/receipt-vectors.json`, the test vectors for receipt verifiers. The
-//! web app's verifier and `examples/verify_receipt.py` are tested against the same file.
+//! Generates and checks `testing/vectors/receipt-vectors.json`, the test vectors for receipt
+//! verifiers. The web app's verifier and `examples/verify_receipt.py` are tested against the same
+//! file.
 //!
 //! Each vector has the text of a `committee` file and of a `receipt`, and `holds`, which says
 //! whether the receipt is valid. Valid receipts also have a `conclusion` and an `explanation`.
