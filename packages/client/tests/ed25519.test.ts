@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
 import { concat, fromHex, utf8 } from '../src/encoding/bytes.ts';
+import { keyFromSecret } from '../src/storage/keys.ts';
 import { isUsableMemberKey, isValid, isValidZip215 } from '../src/verify/ed25519.ts';
 
 /**
@@ -97,4 +98,44 @@ test('small-order, mixed-order and non-canonical keys cannot be a member’s', (
   assert.equal(isUsableMemberKey(own), true);
   const torsion = ed25519.Point.fromBytes(SMALL_ORDER[10] as Uint8Array, true);
   assert.equal(isUsableMemberKey(ed25519.Point.fromBytes(own).add(torsion).toBytes()), false);
+});
+
+const MESSAGES = Array.from({ length: 10 }, (_, at) => utf8(`message ${at}`));
+
+test('a public key is imported once, also for concurrent verifications', async (context) => {
+  const secret = new Uint8Array(32).fill(11);
+  const key = ed25519.getPublicKey(secret);
+  const imports = context.mock.method(crypto.subtle, 'importKey');
+  const verifications = context.mock.method(crypto.subtle, 'verify');
+  const verdicts = await Promise.all(MESSAGES.map((bytes) => isValid(key, bytes, ed25519.sign(bytes, secret))));
+  assert.ok(verdicts.every(Boolean));
+  assert.equal(imports.mock.callCount(), 1);
+  assert.equal(verifications.mock.callCount(), MESSAGES.length);
+});
+
+async function expectUsualSignatures(): Promise<void> {
+  const secret = new Uint8Array(32).fill(12);
+  const key = keyFromSecret(secret);
+  assert.deepEqual(
+    await Promise.all(MESSAGES.map((bytes) => key.sign(bytes))),
+    MESSAGES.map((bytes) => ed25519.sign(bytes, secret)),
+  );
+}
+
+test('a secret is imported once, and WebCrypto makes its signatures', async (context) => {
+  const imports = context.mock.method(crypto.subtle, 'importKey');
+  const signatures = context.mock.method(crypto.subtle, 'sign');
+  await expectUsualSignatures();
+  assert.equal(imports.mock.callCount(), 1);
+  assert.equal(signatures.mock.callCount(), 1 + MESSAGES.length);
+});
+
+test('a secret gives the same signatures where WebCrypto lacks Ed25519', async (context) => {
+  context.mock.method(crypto.subtle, 'importKey', () => Promise.reject(new DOMException('', 'NotSupportedError')));
+  await expectUsualSignatures();
+});
+
+test('a secret gives the same signatures where WebCrypto randomises them', async (context) => {
+  context.mock.method(crypto.subtle, 'sign', () => Promise.resolve(crypto.getRandomValues(new Uint8Array(64)).buffer));
+  await expectUsualSignatures();
 });

@@ -8,6 +8,7 @@ import * as ed25519 from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { toHex } from '../encoding/bytes.ts';
 import { isPersistent, transact } from './database.ts';
+import { secretSigner, signNatively } from './secret-signer.ts';
 import type { Signer } from '../client/request.ts';
 import { isValid } from '../verify/ed25519.ts';
 
@@ -27,10 +28,8 @@ function generateSecret(): StoredKey {
   return { kind: 'secret', publicKey: ed25519.getPublicKey(secret), secret };
 }
 
-async function sign(stored: StoredKey, bytes: Uint8Array): Promise<Uint8Array> {
-  return stored.kind === 'webcrypto'
-    ? new Uint8Array(await crypto.subtle.sign('Ed25519', stored.key, bytes.slice()))
-    : ed25519.sign(bytes, stored.secret);
+function signerOf(stored: StoredKey): Signer['sign'] {
+  return stored.kind === 'webcrypto' ? (bytes) => signNatively(stored.key, bytes) : secretSigner(stored.secret);
 }
 
 /**
@@ -49,7 +48,7 @@ async function read(place: string): Promise<StoredKey | 'none' | 'unreadable'> {
     const stored = await transact(['keys'], 'readonly', async (store, wait) =>
       (await wait(store('keys').count(place))) === 0 ? 'none' : wait<StoredKey>(store('keys').get(place)),
     );
-    return stored === 'none' || (await isValid(stored.publicKey, test, await sign(stored, test))) ? stored : 'unreadable';
+    return stored === 'none' || (await isValid(stored.publicKey, test, await signerOf(stored)(test))) ? stored : 'unreadable';
   } catch {
     return 'unreadable';
   }
@@ -133,7 +132,7 @@ export function own(stored: StoredKey, about: Partial<SigningKey>): SigningKey {
     ...about,
     publicKey: stored.publicKey,
     isExtractable: stored.kind === 'secret',
-    sign: (bytes) => sign(stored, bytes),
+    sign: signerOf(stored),
   };
 }
 

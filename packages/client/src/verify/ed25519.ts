@@ -16,8 +16,11 @@ ed25519.hashes.sha512 = sha512;
  * its messages.
  */
 const MAX_VERDICTS = 4096;
+/** The number of public keys that stay imported into WebCrypto. */
+const MAX_IMPORTED_KEYS = 1024;
 
 const verdicts = new Map<string, boolean>();
+const importedKeys = new Map<string, Promise<CryptoKey>>();
 /**
  * Caches the member keys that passed validation, because every receipt after a membership change
  * repeats all committees.
@@ -25,12 +28,30 @@ const verdicts = new Map<string, boolean>();
 const memberKeys = new Set<string>();
 let isNative: boolean | null = null;
 
+/** Adds an entry to a cache. A full cache drops its oldest entry. */
+function remember<T>(cache: Map<string, T>, capacity: number, name: string, value: T): T {
+  const [oldest] = cache.size >= capacity ? cache.keys() : [];
+  if (oldest !== undefined) {
+    cache.delete(oldest);
+  }
+  cache.set(name, value);
+  return value;
+}
+
+function importOnce(key: Uint8Array): Promise<CryptoKey> {
+  const name = toHex(key);
+  return (
+    importedKeys.get(name) ??
+    remember(importedKeys, MAX_IMPORTED_KEYS, name, crypto.subtle.importKey('raw', key.slice(), 'Ed25519', false, ['verify']))
+  );
+}
+
 async function isValidNatively(key: Uint8Array, bytes: Uint8Array, signature: Uint8Array): Promise<boolean> {
   if (isNative === false || globalThis.crypto?.subtle === undefined) {
     return false;
   }
   try {
-    const imported = await crypto.subtle.importKey('raw', key.slice(), 'Ed25519', false, ['verify']);
+    const imported = await importOnce(key);
     isNative = true;
     return await crypto.subtle.verify('Ed25519', imported, signature.slice(), bytes.slice());
   } catch (error) {
@@ -60,14 +81,7 @@ export async function isValid(key: Uint8Array, bytes: Uint8Array, signature: Uin
     return known;
   }
   const verdict = (await isValidNatively(key, bytes, signature)) || isValidZip215(key, bytes, signature);
-  if (verdicts.size >= MAX_VERDICTS) {
-    const oldest = verdicts.keys().next();
-    if (oldest.done !== true) {
-      verdicts.delete(oldest.value);
-    }
-  }
-  verdicts.set(name, verdict);
-  return verdict;
+  return remember(verdicts, MAX_VERDICTS, name, verdict);
 }
 
 /**
