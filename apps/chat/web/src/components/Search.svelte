@@ -15,7 +15,7 @@
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { peopleFinder } from '../state/people-finder.ts';
-  import { Searching } from '../state/searching.svelte.ts';
+  import { beginSearch } from '../state/searching.svelte.ts';
   import { shownTitle, titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
@@ -93,7 +93,7 @@
             go: () => write(key),
           })),
   );
-  const searching = new Searching(chat.rooms, chat.source, (room) => chat.unconfirmed.unsettledIn(room));
+  const searching = untrack(() => beginSearch(chat));
   let isSearching = $derived(searched.length >= 2);
   let matches = $derived(searching.matches.filter(({ key }) => !blocked.has(key)));
   let shownMatches = $state(MAX_MESSAGES);

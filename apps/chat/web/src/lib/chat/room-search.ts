@@ -47,7 +47,7 @@ export class RoomSearch {
   hasSkipped = false;
   readonly matches = new Map<number, Found>();
   readonly #source: ChatSource;
-  readonly #budget: Budget;
+  #budget: Budget;
   #query: string;
   /** Lets a changed query be answered without reading the room again. */
   readonly #cache = new Map<number, Found>();
@@ -83,9 +83,10 @@ export class RoomSearch {
     }
   }
 
-  /** Returns this room's share of the budget. */
+  /** Returns this room's share of the budget. A page that is still on its way takes none. */
   release(): void {
     this.#budget.bytes += this.#cachedBytes;
+    this.#budget = { bytes: 0 };
   }
 
   /** Searches up to two more pages, which are requested together, but nothing below `limit`. */
