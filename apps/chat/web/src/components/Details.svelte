@@ -40,6 +40,7 @@
   let isGroup = $derived(info?.direct === null);
   let errorText = $state('');
   let saving = $state('');
+  let hasReceipts = $state(false);
 
   function tag({ key, role, mutedUntilUs, bannedUntilUs }: Person): string {
     const tags = [
@@ -59,7 +60,7 @@
     saving = 'Collecting the messages …';
     errorText = '';
     errorText = await import('../state/export.ts')
-      .then(({ exportRoom }) => exportRoom(chat, room.name, title, (text) => (saving = text)))
+      .then(({ exportRoom }) => exportRoom(chat, room.name, { title, hasReceipts, onProgress: (text) => (saving = text) }))
       .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
     saving = '';
   }
@@ -115,7 +116,7 @@
           {/each}
         </div>
         {#if notificationSettings.permission === 'granted'}
-          <label class="t13 sound">
+          <label class="t13 option">
             <input type="checkbox" bind:checked={notificationSettings.hasSound} />Play a sound (all rooms)
           </label>
         {/if}
@@ -159,6 +160,11 @@
     <JumpTo room={room.name} onjump={() => isFullWidth && view.close()} />
     <ul class="rows">
       <Choice icon="save" label={saving || 'Export messages and files'} disabled={saving !== ''} onclick={save} />
+      <li>
+        <label class="t13 option grow">
+          <input type="checkbox" bind:checked={hasReceipts} disabled={saving !== ''} />Include a proof of each message (slower)
+        </label>
+      </li>
       {#if isGroup && own !== undefined}
         <Choice icon="leave" label="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
         {#if people.every(({ role }) => role !== 'owner')}
@@ -182,14 +188,14 @@
   .rename {
     padding: 6px;
   }
-  .sound {
+  .option {
     display: flex;
     align-items: center;
     gap: var(--s2);
     min-height: 36px;
     cursor: pointer;
   }
-  .sound input {
+  .option input {
     width: 16px;
     height: 16px;
     accent-color: var(--accent);

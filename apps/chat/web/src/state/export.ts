@@ -1,12 +1,12 @@
 /**
- * Exports a room as a ZIP file with the same contents as `outvote chat export --receipts`: a
- * readable transcript, the messages as JSON, the attachments, and a receipt for each message.
+ * Exports a room as a ZIP file with the same contents as `outvote chat export`: a readable
+ * transcript, the messages as JSON, the attachments, and on request a receipt for each message.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
 import { formatJson, toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
-import type { FileReference } from '../lib/chat/content.ts';
+import type { File, FileReference } from '../lib/chat/content.ts';
 import { filePath, messageJson, transcript } from '../lib/chat/export-format.ts';
 import { NAME_REACH } from '../lib/chat/order.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
@@ -19,14 +19,14 @@ import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 import { asDeleted } from './unconfirmed/waiting-row.ts';
 
-/** The number of messages whose files and receipts are fetched concurrently. */
+/** The number of files or receipts that are fetched concurrently. */
 const AT_ONCE = 8;
 
-/**
- * Exports a room, and returns a message about anything that was omitted, or `''`. `onProgress`
- * receives progress text.
- */
-export async function exportRoom(chat: Chat, name: string, title: string, onProgress: (text: string) => void): Promise<string> {
+type OnProgress = (text: string) => void;
+export type ExportOptions = { title: string; hasReceipts: boolean; onProgress: OnProgress };
+
+/** Exports a room, and returns a message about anything that was omitted, or `''`. */
+export async function exportRoom(chat: Chat, name: string, { title, hasReceipts, onProgress }: ExportOptions): Promise<string> {
   const room = chat.rooms.copyOf(name);
   // These come first, so that a message that is confirmed meanwhile is in at least one list.
   const { waiting, withdrawn } = chat.unconfirmed.unsettledIn(name);
@@ -41,19 +41,14 @@ export async function exportRoom(chat: Chat, name: string, title: string, onProg
     .map((row) => ({ ...row, author: chat.people.nameOf(row.key) || 'Somebody' }));
   const messages = items.filter((item) => item.kind === 'message');
   const undeleted = messages.filter(({ isDeleted }) => !isDeleted);
-  const files: (ZipEntry | null)[] = [];
-  const receipts: (ZipEntry | null)[] = [];
   /**
    * The digest of each saved file, by message index. For an encrypted file or a blob it differs
    * from the ID in the room.
    */
   const saved = new Map<number, string>();
-  for (let start = 0; start < undeleted.length; start += AT_ONCE) {
-    onProgress(`${start} of ${plural(undeleted.length, 'message')}`);
-    const some = undeleted.slice(start, start + AT_ONCE);
-    files.push(...(await Promise.all(some.flatMap((item) => fileOf(chat, room, item, saved)))));
-    receipts.push(...(await Promise.all(some.map(({ index }) => receiptOf(room, index)))));
-  }
+  const attached = undeleted.flatMap(({ index, key, file }) => (file === null ? [] : { index, key, file }));
+  const files = await fetchAll(attached, 'file', (item) => fileOf(chat, room, item, saved), onProgress);
+  const receipts = await fetchAll(hasReceipts ? undeleted : [], 'receipt', ({ index }) => receiptOf(room, index), onProgress);
   const polls = new Map<number, ExportedPoll>();
   const results: (ExportedPoll | null)[] = [];
   for (const item of undeleted) {
@@ -89,6 +84,20 @@ export async function exportRoom(chat: Chat, name: string, title: string, onProg
   return missing.length === 0 ? '' : `Saved without ${list(missing)}, which could not be loaded or decrypted yet.`;
 }
 
+async function fetchAll<T>(
+  items: readonly T[],
+  what: string,
+  fetchOne: (item: T) => Promise<ZipEntry | null>,
+  onProgress: OnProgress,
+): Promise<(ZipEntry | null)[]> {
+  const fetched: (ZipEntry | null)[] = [];
+  for (let start = 0; start < items.length; start += AT_ONCE) {
+    onProgress(`${start} of ${plural(items.length, what)}`);
+    fetched.push(...(await Promise.all(items.slice(start, start + AT_ONCE).map(fetchOne))));
+  }
+  return fetched;
+}
+
 function leftOut(entries: readonly (object | null)[], what: string): string[] {
   const count = entries.filter((entry) => entry === null).length;
   return count === 0 ? [] : [plural(count, what)];
@@ -97,24 +106,21 @@ function leftOut(entries: readonly (object | null)[], what: string): string[] {
 function fileOf(
   chat: Chat,
   room: Room,
-  { index, key, file }: MessageItem,
+  { index, key, file }: Pick<MessageItem, 'index' | 'key'> & { file: File },
   saved: Map<number, string>,
-): Promise<ZipEntry | null>[] {
-  if (file === null) {
-    return [];
-  }
+): Promise<ZipEntry | null> {
   if (file.blob !== undefined) {
     const entry = ({ hash, ...content }: SavedBlob) => {
       saved.set(index, hash);
       return { name: filePath(index, file), content };
     };
-    return [downloadBlob(chat, room, file).then(entry, () => null)];
+    return downloadBlob(chat, room, file).then(entry, () => null);
   }
   const entry = (content: Uint8Array) => {
     saved.set(index, file.key === undefined ? file.file : toHex(digest(content)));
     return { name: filePath(index, file), content };
   };
-  return [chat.attachments.bytes(room.name, key, file).then(entry, () => null)];
+  return chat.attachments.bytes(room.name, key, file).then(entry, () => null);
 }
 
 type SavedBlob = { data: Blob; checksum: number; hash: string };

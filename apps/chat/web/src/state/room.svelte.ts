@@ -41,6 +41,8 @@ const NO_RECEIPT: Checked = { kind: 'absent', isEarlier: false };
 export class Room {
   readonly name: string;
   readonly entries = new LoadedEntries();
+  /** False for a copy that only serves to read far back. */
+  isDisplayed = true;
   /** The block up to which this room's new entries are known to be complete. */
   block = -1;
   /** Whether another page is being loaded at either end of the displayed messages. */
@@ -283,7 +285,10 @@ export class Room {
     // If entries were forgotten meanwhile, this page would be separated from the rest by a gap.
     if (this.entries.first === first) {
       this.entries.add(entries);
-      this.entries.show();
+      // Building all rows after each page takes quadratic time, so a copy builds them only once.
+      if (this.isDisplayed || this.#reaching === 0) {
+        this.entries.show();
+      }
     }
   }
 
@@ -332,6 +337,9 @@ export class Room {
       await new Promise((resolve) => setTimeout(resolve, failures * PAUSE_MS));
     }
     this.#reaching -= 1;
+    if (!this.isDisplayed) {
+      this.entries.show();
+    }
     return this.entries.first <= Math.max(index, this.#floor);
   }
 

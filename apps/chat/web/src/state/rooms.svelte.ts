@@ -98,7 +98,7 @@ export class Rooms {
    * Returns a separate `Room` for reading far back. It is not displayed and never discards entries.
    */
   copyOf(name: string): Room {
-    return Object.assign(new Room(name, this.#services), { isFollowed: false });
+    return Object.assign(new Room(name, this.#services), { isFollowed: false, isDisplayed: false });
   }
 
   /** The number of unread messages by other people. Reactions and notes do not count. */

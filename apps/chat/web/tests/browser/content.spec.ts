@@ -294,6 +294,7 @@ test('a room is saved as a folder, with its files and a receipt for each message
     .setInputFiles({ name: 'jelly.txt', mimeType: 'text/plain', buffer: Buffer.from('quinces') });
   await post(page, 'two');
   await title(page).click();
+  await page.getByLabel('Include a proof of each message').check();
   const [download] = await Promise.all([
     page.waitForEvent('download'),
     page.getByRole('button', { name: 'Export messages and files' }).click(),

@@ -41,6 +41,7 @@ test('the web app exports the same folder as `chat export`, without deleted cont
   await expect(lines(page, 'Deleted by Ola')).toBeVisible();
 
   await title(page).click();
+  await page.getByLabel('Include a proof of each message').check();
   const [download] = await Promise.all([
     page.waitForEvent('download'),
     page.getByRole('button', { name: 'Export messages and files' }).click(),

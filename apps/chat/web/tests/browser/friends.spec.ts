@@ -271,7 +271,10 @@ test('an encrypted poll gives its place in the agreed order, and counts a userâ€
   expect(foundIn(replicas(), [LIFT, 'The train'])).toEqual([]);
 
   await title(mia).click();
+  const receipts: string[] = [];
+  mia.on('request', (request) => request.url().includes('/api/v1/receipts') && receipts.push(request.url()));
   const [download] = await Promise.all([mia.waitForEvent('download'), press(mia, 'Export messages and files')]);
+  expect(receipts).toEqual([]);
   const archive = await readFile(await download.path(), 'utf8');
   expect(archive).toContain('~ (votes so far) [choice 1: Tom] [choice 2: no votes]');
   expect(archive).not.toContain('Update your app');

@@ -139,6 +139,7 @@ test('two browsers, one without WebCrypto, use encrypted rooms, and no replica s
   }
   expect(digits).toEqual([expect.stringMatching(/^\d{5}( \d{5}){3}$/), digits[0]]);
   await expectFine(mira, 'digits');
+  await mira.getByLabel('Include a proof of each message').check();
   const [saved] = await Promise.all([mira.waitForEvent('download'), press(mira, 'Export messages and files')]);
   const archive = readFileSync(await saved.path());
   expect(['ripe already', '"secret": "', 'receipts/', picture].filter((part) => !archive.includes(part))).toEqual([]);

@@ -320,3 +320,70 @@ test('a search reports missing keys and failures, and catches up afterwards', as
   await searching.refresh();
   assert.deepEqual([found(searching), searching.locked], [['line 1'], 0]);
 });
+
+/** Closes the search dialog, lets `meanwhile` happen, and opens the dialog again. */
+async function reopen(searching: Searching, meanwhile: () => unknown = () => undefined): Promise<void> {
+  searching.end();
+  meanwhile();
+  await searching.refresh();
+  searching.begin();
+}
+
+test('a second search reads only what was added, and never shows a message that was deleted meanwhile', async () => {
+  const { rooms, source, world, append, hide } = encryptedRoom(5_000);
+  const searching = new Searching(rooms, source, settled);
+  await searching.setQuery('zebra');
+  assert.equal(world.requests, 10);
+  await reopen(searching);
+  await searching.setQuery('line 4999');
+  assert.deepEqual([found(searching), world.requests, world.decrypted], [['line 4999'], 10, 5_000]);
+
+  await reopen(searching, () => {
+    hide(4_999);
+    append(text('line 4999, again'));
+  });
+  assert.equal(world.requests, 10);
+  const searched = searching.setQuery('line 4999');
+  assert.deepEqual([found(searching), searching.isBusy], [[], true]);
+  await searched;
+  assert.deepEqual([found(searching), world.requests], [['line 4999, again'], 12]);
+});
+
+test('a later search forgets a room that the user has lost', async () => {
+  const { room, rooms, source, world } = encryptedRoom(5);
+  const searching = new Searching(rooms, source, settled);
+  await searching.setQuery('line');
+  await reopen(searching, () => Object.defineProperty(room, 'isClosed', { value: true }));
+  world.isOffline = true;
+  await searching.setQuery('line');
+  assert.deepEqual(found(searching), []);
+});
+
+test('a later search starts again if the room has grown too much for catching up, or for the cache', async () => {
+  for (const { added, cacheBytes, requests } of [
+    { added: 30_000, cacheBytes: undefined, requests: 20 },
+    { added: 400, cacheBytes: 10_000, requests: 1 },
+  ]) {
+    const { rooms, source, world, append } = encryptedRoom(5);
+    const searching = new Searching(rooms, source, settled, cacheBytes);
+    await searching.setQuery('line');
+    await reopen(searching, () => Array.from({ length: added }, () => append(text('more'))));
+    if (cacheBytes !== undefined) {
+      await searching.setQuery('line');
+      await reopen(searching);
+    }
+    world.requests = 0;
+    await searching.setQuery('line');
+    assert.equal(world.requests, requests);
+  }
+});
+
+test('loading a whole room, as an export does, takes large pages and builds its rows once', async (context) => {
+  const { room, world } = encryptedRoom(5_100);
+  room.isDisplayed = false;
+  await room.refresh();
+  world.requests = 0;
+  const builds = context.mock.method(room.entries, 'show');
+  assert.ok(await room.reach(0));
+  assert.deepEqual([room.items.length, world.requests, builds.mock.callCount()], [5_100, 10, 1]);
+});
