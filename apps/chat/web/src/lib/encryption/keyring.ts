@@ -9,6 +9,9 @@ import { agree, type VerifiedRoster, unsealed } from './roster.ts';
 
 export type RoomKeys = ReadonlyMap<string, Uint8Array>;
 
+/** The lists of a room that a device looks through for work. */
+type Listing = 'key-requests' | 'shared-keys';
+
 /** Only the latest submitted rotations can still be committed. */
 const MAX_SUBMITTED = 8;
 
@@ -16,13 +19,28 @@ export class Keyring {
   readonly #keys: string;
   readonly #checked: string;
   readonly #submitted: string;
+  readonly #settled: string;
 
   constructor(cluster: string, device: string, room: string) {
     this.#keys = `room-keys/${device}/${room}`;
     this.#checked = `roster/${cluster}/${device}/${room}`;
     this.#submitted = `rotations/${device}/${room}`;
+    this.#settled = `settled/${cluster}/${device}/${room}`;
   }
 
+  /** Records that a list has nothing left for this device, for as long as `state` stays the same. */
+  settle(listing: Listing, state: string): Promise<void> {
+    return transact(['keys'], 'readwrite', async (store, wait) => {
+      await wait(store('keys').put(state, `${this.#settled}/${listing}`));
+    }).catch(() => undefined); // Without the record, the next visit only repeats a query.
+  }
+
+  async isSettled(listing: Listing, state: string): Promise<boolean> {
+    const place = `${this.#settled}/${listing}`;
+    return (await transact(['keys'], 'readonly', (store, wait) => wait<unknown>(store('keys').get(place)))) === state;
+  }
+
+  /** K11: records a rotation before this device submits it. */
   recordSubmitted(id: string): Promise<void> {
     return transact(['keys'], 'readwrite', async (store, wait) => {
       const before = (await wait<string[] | undefined>(store('keys').get(this.#submitted))) ?? [];

@@ -44,6 +44,7 @@ export type RoomContext = {
 
 export class EncryptedRoom {
   readonly name: string;
+  readonly keyring: Keyring;
   /** The room keys, by rotation ID. */
   keys: RoomKeys = new Map();
   /** The room's encryption state as last reported by the replicas. */
@@ -55,7 +56,6 @@ export class EncryptedRoom {
   readonly #checked: Cell<VerifiedRoster>;
   readonly #lie = cell('');
   readonly #chat: RoomContext;
-  readonly #keyring: Keyring;
   readonly #onKeys: () => void;
   #turn: Promise<unknown> = Promise.resolve();
   #isRead = false;
@@ -67,7 +67,7 @@ export class EncryptedRoom {
     this.name = name;
     this.#onKeys = onKeys;
     this.#checked = cell(unsealed(name));
-    this.#keyring = new Keyring(toHex(chat.committee.cluster), chat.device, name);
+    this.keyring = new Keyring(toHex(chat.committee.cluster), chat.device, name);
   }
 
   get checked(): VerifiedRoster {
@@ -176,8 +176,8 @@ export class EncryptedRoom {
 
   async #follow(seal: EncryptionState | null): Promise<void> {
     if (!this.#isRead) {
-      const checked = (await this.#keyring.checked()) ?? this.checked;
-      this.keys = await this.#keyring.keys();
+      const checked = (await this.keyring.checked()) ?? this.checked;
+      this.keys = await this.keyring.keys();
       this.checked = checked;
       this.#isRead = true;
       this.#pinFounder(this.checked);
@@ -200,10 +200,27 @@ export class EncryptedRoom {
     if (marks.of(this.name)?.seen?.id !== seal.id) {
       marks.set(this.name, { seen: { id: seal.id, atMs: Date.now() } });
     }
-    if (seal.shares > this.#shares.count && this.held(1).length < this.number) {
-      this.#shares.opened = await this.#takeShares(this.#chat.device, await this.#secrets(), this.#shares.opened);
-      this.#shares.count = seal.shares;
+    if (seal.shares > this.#shares.count && this.#lacksKeys) {
+      await this.#followShares(seal);
     }
+  }
+
+  /** True if any key is lacking, including those from before the user joined. */
+  get #lacksKeys(): boolean {
+    return this.held(1).length < this.number;
+  }
+
+  async #followShares({ shares, number }: EncryptionState): Promise<void> {
+    const state = () => `${shares} ${number} ${this.keys.size}`;
+    if (!(await this.keyring.isSettled('shared-keys', state()))) {
+      const from = this.#shares.opened;
+      this.#shares.opened = await this.#takeShares(this.#chat.device, await this.#secrets(), from);
+      // An earlier pass may have skipped keys whose rotations were not verified yet.
+      if (from === 0) {
+        await this.keyring.settle('shared-keys', state());
+      }
+    }
+    this.#shares.count = shares;
   }
 
   async #secrets(): Promise<KeyPair[]> {
@@ -272,7 +289,7 @@ export class EncryptedRoom {
     } finally {
       // The keys are stored first, because a stored rotation is not fetched again.
       await this.#add(found, checked);
-      if (!(await this.#keyring.keep(checked))) {
+      if (!(await this.keyring.keep(checked))) {
         this.lie ||= 'fork';
       }
     }
@@ -283,20 +300,17 @@ export class EncryptedRoom {
   async #checkOwn({ rotations }: VerifiedRoster): Promise<void> {
     const own = rotations.at(-1);
     const { marks } = this.#chat.encryption;
-    if (own !== undefined && !(await this.#keyring.knows(own.id))) {
+    if (own !== undefined && !(await this.keyring.knows(own.id))) {
       own.isByCopy = true;
     } else if (rotations.length === 1) {
       marks.accept(this.name);
     }
   }
 
-  /** K11: records a rotation before this device submits it. */
-  recordSubmitted(id: string): Promise<void> {
-    return this.#keyring.recordSubmitted(id);
-  }
-
   async #takeShares(reader: string, secrets: readonly KeyPair[], from: number): Promise<number> {
-    for (let after = from; ;) {
+    let after = from;
+    // Shares are numbered throughout the room, so none follows the room's latest.
+    while (after < (this.seal?.shares ?? Infinity)) {
       const shares = readShares(await this.#chat.source.ask({ kind: 'shared-keys', room: this.name, after, reader }));
       if (shares.every(({ number }) => number <= after)) {
         return after;
@@ -308,6 +322,7 @@ export class EncryptedRoom {
         after = Math.max(after, number);
       }
     }
+    return after;
   }
 
   /** K9: stores the keys that match the commitment of a verified rotation, and ignores the rest. */
@@ -320,7 +335,7 @@ export class EncryptedRoom {
       }
       await yieldIfBusy();
     }
-    const all = await this.#keyring.keys(more);
+    const all = await this.keyring.keys(more);
     const isNews = all.size > this.keys.size || checked !== this.checked;
     this.keys = new Map([...this.keys, ...all]);
     this.checked = checked.rotations.length >= this.number ? checked : this.checked;
@@ -338,7 +353,10 @@ export class EncryptedRoom {
    * Decrypts and stores all room keys that were encrypted for a recovery code or shared with it.
    */
   async takeFrom(code: string, pair: KeyPair): Promise<void> {
-    for (let number = this.firstKey - 1; number < this.number;) {
+    if (this.#lacksKeys) {
+      await this.#takeShares(code, [pair], 0);
+    }
+    for (let number = (this.missing[0] ?? Infinity) - 1; number < this.number;) {
       const found: Numbered[] = [];
       for (const rotation of await this.#rotations(number, code)) {
         number += 1;
@@ -347,7 +365,6 @@ export class EncryptedRoom {
       }
       await this.#add(found);
     }
-    await this.#takeShares(code, [pair], 0);
   }
 
   /**

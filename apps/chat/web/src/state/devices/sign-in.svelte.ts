@@ -12,12 +12,11 @@ import { type SignInRecord, forgetSignIn, type Linked } from '../../lib/devices/
 import { offerKey, ownerOf, readOfferCode, readRecoveryCode, recoveryKeys, secondOfferKey } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
 import { carriedBy, COMMITMENT_LABEL, Link } from '../../lib/devices/link.ts';
-import { bytesOf, MAX_DEVICES } from '../../lib/devices/list.ts';
+import { MAX_DEVICES } from '../../lib/devices/list.ts';
 import type { DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
 import { nextList } from '../../lib/devices/plans.ts';
 import { saveSetting, readSetting } from '../../lib/storage/settings.ts';
 import { clearDrafts } from '../../lib/chat/drafts.ts';
-import { pairOf } from '../../lib/encryption/hpke.ts';
 import { encryptionKeyOf } from '../../lib/encryption/secrets.ts';
 import { clearReadPositions } from '../../lib/chat/read-positions.ts';
 import { failureMessage } from '../actions.ts';
@@ -114,10 +113,7 @@ export async function finishSignIn(chat: Chat, next: SigningKey | null): Promise
   if (next !== null && (await adopt(chat, next))) {
     return;
   }
-  const record = readSetting(chat.devices.place('came')) as SignInRecord | null;
-  if (record?.by === 'code') {
-    await (await chat.encryption.loadSharing()).takeFromCode(record.code, await pairOf(bytesOf(record.secret)));
-  }
+  await (await chat.encryption.loadSharing()).takeFromCode();
   forgetSignIn(chat.device);
 }
 

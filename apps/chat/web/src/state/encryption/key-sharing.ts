@@ -5,9 +5,11 @@
 
 import { bytesOf, utf8 } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
-import type { KeyPair } from '../../lib/encryption/hpke.ts';
+import type { SignInRecord } from '../../lib/devices/sign-in-record.ts';
+import { pairOf } from '../../lib/encryption/hpke.ts';
 import { type KeyRequest, readKeyRequests, type RosterEntry } from '../../lib/encryption/responses.ts';
 import { MAX_SHARED, share } from '../../lib/encryption/room-keys.ts';
+import { readSetting } from '../../lib/storage/settings.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { encryptorOf } from './message-encryptor.ts';
 import type { EncryptedRoom } from '../../lib/encryption/room.ts';
@@ -26,6 +28,7 @@ export class KeySharing {
   readonly #busy = new Set<string>();
   readonly #requests = new Map<string, number>();
   readonly #answered = new Set<string>();
+  #recovery: Promise<void> | undefined;
 
   constructor(chat: Chat) {
     this.#chat = chat;
@@ -36,6 +39,10 @@ export class KeySharing {
    * change.
    */
   async follow(room: EncryptedRoom): Promise<void> {
+    if (room.missing.length > 0) {
+      // A recovered device would otherwise request the keys that its code is about to supply.
+      await this.takeFromCode().catch(() => undefined);
+    }
     const { name, seal, missing } = room;
     const state = () =>
       `${room.seal?.requests} ${room.missing.length > 0 && room.seal?.shares} ${room.missing} ${room.keys.size}`;
@@ -46,9 +53,15 @@ export class KeySharing {
     }
     this.#busy.add(name);
     try {
-      const open = await this.#open(room);
-      await this.#request(room, open);
-      await this.#answer(room, open);
+      if (!(await room.keyring.isSettled('key-requests', before))) {
+        const open = await this.#open(room);
+        // The next visit looks again unless there was nothing to do, because the work may fail.
+        if (missing.length === 0 && !open.some((one) => this.#canAnswer(room, one))) {
+          await room.keyring.settle('key-requests', before);
+        }
+        await this.#request(room, open);
+        await this.#answer(room, open);
+      }
       this.#checked.set(name, before);
     } catch {
       return;
@@ -64,12 +77,20 @@ export class KeySharing {
   }
 
   /**
-   * Obtains all room keys that were encrypted for a recovery code. Throws if any room could not be
-   * loaded.
+   * If a recovery code has just added this device, obtains all room keys that were encrypted for
+   * that code, once per visit. Throws if any room could not be loaded.
    */
-  async takeFromCode(code: string, pair: KeyPair): Promise<void> {
-    await this.#forAll((room) => room.takeFrom(code, pair));
-    await this.#chat.rooms.refresh();
+  takeFromCode(): Promise<void> {
+    return (this.#recovery ??= this.#recover());
+  }
+
+  async #recover(): Promise<void> {
+    const record = readSetting(this.#chat.devices.place('came')) as SignInRecord | null;
+    if (record?.by === 'code') {
+      const pair = await pairOf(bytesOf(record.secret));
+      await this.#forAll((room) => room.takeFrom(record.code, pair));
+      await this.#chat.rooms.refresh();
+    }
   }
 
   async #forAll(work: (room: EncryptedRoom) => Promise<unknown>): Promise<void> {
@@ -109,11 +130,14 @@ export class KeySharing {
     }
   }
 
+  #canAnswer(room: EncryptedRoom, { device, first, last }: KeyRequest): boolean {
+    return device !== this.#chat.device && room.held(first, last).length > 0;
+  }
+
   async #answer(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
     const { device, me, rooms, sender } = this.#chat;
     const nameOf = (one: KeyRequest) => `${room.name} ${one.device} ${one.timeUs} ${room.held(one.first, one.last).length}`;
-    const isDue = (one: KeyRequest) =>
-      one.device !== device && room.held(one.first, one.last).length > 0 && !this.#answered.has(nameOf(one));
+    const isDue = (one: KeyRequest) => this.#canAnswer(room, one) && !this.#answered.has(nameOf(one));
     const [oldest] = open.filter(isDue);
     if (oldest === undefined) {
       return;

@@ -222,7 +222,7 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     const awake = readers.filter((reader) => !areEqual(reader, ASLEEP));
     const wrapped = concat(...(await wrapForAll(awake, bytesOf(id), key)));
     const signature = await signer.sign(rotationBytes(id, header.commitment));
-    await room.recordSubmitted(id);
+    await room.keyring.recordSubmitted(id);
     const end = await sender.send({ kind: 'rotate-key', ...header, readers: digest(...readers), signature, wrapped }).end;
     if (end.kind === 'rejected' && !['roster-changed', 'nonce-reused'].includes(end.code)) {
       throw new RejectedError({
