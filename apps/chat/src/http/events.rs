@@ -3,7 +3,7 @@
 use super::authorization::reader_of;
 use super::changes::person_of;
 use super::feed::{Feed, Listener, Notification, ROOMS_KNOWN_MAX, event, evidence_events, status_event};
-use super::stream_timers::StreamTimers;
+use super::stream_timers::{Pace, StreamTimers};
 use crate::marks::NewMark;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
@@ -61,7 +61,7 @@ pub(crate) async fn events(
         &feed,
         caller,
         query.question.as_deref(),
-        StreamTimers::new(false),
+        StreamTimers::new(Pace::Active),
         first,
         |room| json!({"room": room}),
     )
@@ -136,8 +136,8 @@ impl StreamState {
             {
                 reader.sees_marks = sees_marks(&self.handle, *person).await;
             }
-            if let Notification::Statements(event) = notification {
-                if self.pace.takes_statements() {
+            if let Notification::Statements { event, have_changed } = notification {
+                if self.pace.takes_statements(have_changed) {
                     return Some((Ok(event), self));
                 }
                 continue;

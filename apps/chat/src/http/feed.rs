@@ -48,8 +48,9 @@ pub(crate) enum Notification {
     Events(Bytes),
     /// Serialised events for the readers of a public room, in a chat that requires an invitation.
     Messages { room: Arc<str>, events: Bytes },
-    /// The event with the replicas' signed status statements, which idle listeners mostly skip.
-    Statements(Bytes),
+    /// The event with the replicas' signed status statements, which quiet and idle listeners mostly
+    /// skip. They `have_changed` if more than their clock readings differ from the previous ones.
+    Statements { event: Bytes, have_changed: bool },
     /// Listeners must authenticate again, because a device list or the rules version may have
     /// changed.
     Reauthenticate,
@@ -88,7 +89,7 @@ impl Notification {
             Self::Unconfirmed(hint) => Some(Arc::clone(&hint.room)),
             Self::Mark(new) => Some(new.record.mark.room.as_str().into()),
             Self::Events(_)
-            | Self::Statements(_)
+            | Self::Statements { .. }
             | Self::Reauthenticate
             | Self::Profile(_)
             | Self::Membership { .. }

@@ -17,7 +17,7 @@ use super::feed::{
     forward,
 };
 use super::messages;
-use super::stream_timers::StreamTimers;
+use super::stream_timers::{Pace, StreamTimers, without_clocks};
 use crate::marks::NewMark;
 use crate::unconfirmed::Hint;
 use axum::extract::State;
@@ -68,6 +68,12 @@ pub(crate) fn about() -> Route {
             "if true, `statements` are sent only every 30 seconds, and for 3 seconds after any other event",
             flag(),
         )
+        .query(
+            "quiet",
+            "if true, `statements` are sent as with `idle`, and whenever a replica's status changes. The \
+             event `alive` follows each silent second. `idle` takes precedence",
+            flag(),
+        )
 }
 
 /// The URL parameters of the stream.
@@ -77,6 +83,20 @@ pub(crate) struct LiveQuery {
     question: Option<String>,
     #[serde(default)]
     idle: bool,
+    #[serde(default)]
+    quiet: bool,
+}
+
+impl LiveQuery {
+    const fn pace(&self) -> Pace {
+        if self.idle {
+            Pace::Idle
+        } else if self.quiet {
+            Pace::Quiet
+        } else {
+            Pace::Active
+        }
+    }
 }
 
 /// `GET /api/v1/live?question=HEX`
@@ -94,7 +114,7 @@ pub(crate) async fn live(
         &live.feed,
         caller,
         query.question.as_deref(),
-        StreamTimers::new(query.idle),
+        StreamTimers::new(query.pace()),
         first,
         move |room| hint(room, *executed.borrow()),
     )
@@ -186,6 +206,7 @@ async fn broadcast_statements(
     latest: watch::Sender<String>,
     joined: Arc<Notify>,
 ) {
+    let mut previous = Vec::new();
     loop {
         while audience.is_empty() {
             latest.send_replace(String::new());
@@ -195,7 +216,10 @@ async fn broadcast_statements(
         if let Ok(json) = statements.shared().await {
             let notifier = event("statements", &json);
             latest.send_replace(notifier.clone());
-            audience.broadcast(Notification::Statements(notifier.into())).await;
+            let current = without_clocks(&json);
+            let have_changed = current != previous;
+            previous = current;
+            audience.broadcast(Notification::Statements { event: notifier.into(), have_changed }).await;
         }
         sleep_until(started + STATEMENTS_EVERY).await;
     }

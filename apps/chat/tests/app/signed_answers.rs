@@ -307,3 +307,21 @@ async fn an_idle_stream_skips_statements_until_there_is_news() {
     idle.wait("statements", is_current).await;
     cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn a_quiet_stream_has_only_a_heartbeat_until_a_status_changes() {
+    let mut cluster = Cluster::start_without_timeouts().await;
+    let mut quiet = cluster.listen_at(0, "/api/v1/live?quiet=true").await;
+    // A heartbeat follows only a second without statements, which are collected twice a second.
+    quiet.next("alive").await;
+    quiet.next("alive").await;
+    cluster.stop_replica(3).await;
+    let committee = &cluster.committee.committee;
+    let is_missing = |told: &Value| statements(committee, told).iter().all(|one| one.replica != ReplicaId(3));
+    quiet.wait("statements", is_missing).await;
+    let heartbeats = quiet.all_so_far().matches("event: alive").count();
+    // The statements that are due every 30 seconds would have come after many more heartbeats.
+    assert!(heartbeats < 25, "{heartbeats}");
+    cluster.stop().await;
+}

@@ -1,4 +1,6 @@
-/** Blob IDs and manifests. This mirrors `crates/engine/types/src/blob.rs` and `crates/server/blobs`. */
+/**
+ * Blob IDs and manifests. This mirrors `crates/engine/types/src/blob.rs` and `crates/server/blobs`.
+ */
 
 import { Reader, Writer } from '../encoding/borsh.ts';
 import { areEqual, bytesOf, concat } from '../encoding/bytes.ts';

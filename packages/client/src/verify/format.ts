@@ -1,4 +1,6 @@
-/** Parses the JSON format of receipts. This mirrors `crates/client/session/src/receipt/format.rs`. */
+/**
+ * Parses the JSON format of receipts. This mirrors `crates/client/session/src/receipt/format.rs`.
+ */
 
 import { fromHex, wellFormed } from '../encoding/bytes.ts';
 import { field, type Json, type JsonObject } from '../encoding/json.ts';

@@ -175,7 +175,7 @@ export class Chat {
       nonceAccess: () => source.ownNonceAccess(),
       onAgreed: (outcome, sending) => this.#agreed(outcome, sending),
     });
-    this.#live = new Live(this, this.#statements, queryClient);
+    this.#live = new Live(this, this.#statements, queryClient, () => view.panel === 'stage');
   }
 
   /**

@@ -10,6 +10,7 @@ import { areEqual, count, field, formatJson, type Json, parseJson, textIn, toHex
 import { committeeIn } from 'outvote-client/verify';
 import { CURRENT_RULES } from '../lib/chat/source.ts';
 import { Events, type News, type ServerEvent } from '../lib/client/events.ts';
+import { IDLE_AFTER_MS, OVERDUE_MS, type Pace, Pacer } from '../lib/client/pace.ts';
 import { scoped } from '../lib/storage/scope.ts';
 import type { Statements } from '../lib/status/statements.ts';
 import { Backlog } from '../lib/browser/tasks.ts';
@@ -39,10 +40,6 @@ const GRACE_MS = 1_000;
  * after each return.
  */
 const RETURN_MS = [2_000, 60_000] as const;
-/** A tab becomes idle after it has been hidden for this long, and then uses the idle stream. */
-const IDLE_AFTER_MS = 5_000;
-/** An idle tab asks for statements if none has arrived for this long. Its stream takes 30 s. */
-const IDLE_POLL_MS = 35_000;
 /** An idle tab asks all replicas this often while it hears of too few members. */
 const IDLE_UNCERTAIN_MS = 120_000;
 /** An idle tab repeats a failed query this often. For `AWAKE_MS` after an event it is faster. */
@@ -58,6 +55,8 @@ const SILENCE_MS = 4_000;
  * The maximum number of events that wait for verification. Dropped events are recovered by queries.
  */
 const MAX_WAITING = 32;
+/** The events that show that somebody is using the tab. */
+const INPUTS = ['keydown', 'input', 'pointerdown', 'pointermove', 'wheel'];
 
 /** Parses an event's data, or returns `null` if it is not JSON. */
 function parsed(data: string): Json {
@@ -72,12 +71,16 @@ export class Live {
   readonly #chat: Chat;
   readonly #statements: Statements;
   readonly #queryClient: QueryClient;
-  /** Visible tabs share one stream, and idle tabs share another one that sends far less. */
-  readonly #streams: Record<'active' | 'idle', SharedStream<News>>;
+  readonly #isStageOpen: () => boolean;
+  /** The tabs with the same pace share one stream. */
+  readonly #streams: Record<Pace, SharedStream<News>>;
+  readonly #pacer = new Pacer((pace) => this.#onPace(pace));
   /** The connection to a replica. It is set only in the tab that holds the stream. */
   #events: Events | null = null;
   /** When the last event arrived, and how many members' statements were fresh then. */
   #lastEvent = { atMs: 0, fresh: Infinity };
+  /** When the stream's latest statements were verified, and how many of them were fresh. */
+  #stated = { atMs: 0, fresh: 0 };
   /** Whether this browser is currently denied access to the chat, and so opens no stream. */
   #isOutside = false;
   /** For each member, the signing time of its newest statement that arrived through the stream. */
@@ -96,23 +99,24 @@ export class Live {
   readonly #statementEvents = new Backlog<ServerEvent>(1, (event) => this.#takeStatements(event));
   readonly #news = new Backlog<ServerEvent>(MAX_WAITING, (event) => this.#take(event));
 
-  constructor(chat: Chat, statements: Statements, queryClient: QueryClient) {
+  constructor(chat: Chat, statements: Statements, queryClient: QueryClient, isStageOpen: () => boolean) {
     this.#chat = chat;
     this.#statements = statements;
     this.#queryClient = queryClient;
-    this.#streams = { active: this.#share(false), idle: this.#share(true) };
+    this.#isStageOpen = isStageOpen;
+    this.#streams = { active: this.#share('active'), quiet: this.#share('quiet'), idle: this.#share('idle') };
   }
 
   get #isIdle(): boolean {
-    return this.#statements.isIdle;
+    return this.#pacer.pace === 'idle';
   }
 
-  #share(isIdle: boolean): SharedStream<News> {
+  #share(pace: Pace): SharedStream<News> {
     const { replicas, source, committee, cluster } = this.#chat;
     return new SharedStream<News>({
-      name: scoped(`outvote.${isIdle ? 'idle' : 'live'}.${toHex(committee.cluster)}`),
+      name: scoped(`outvote.${pace === 'active' ? 'live' : pace}.${toHex(committee.cluster)}`),
       source: (emit) => {
-        const events = new Events(replicas, () => source.livePath(), emit, isIdle);
+        const events = new Events(replicas, () => source.livePath(), emit, pace);
         this.#events = events;
         void events.listen();
         return () => {
@@ -120,9 +124,9 @@ export class Live {
           this.#events = this.#events === events ? null : this.#events;
         };
       },
-      onEvent: (news) => (isIdle === this.#isIdle ? this.#onEvent(news) : undefined),
+      onEvent: (news) => (pace === this.#pacer.pace ? this.#onEvent(news) : undefined),
       catchUpEvents: () => (cluster.isLive && cluster.reporter !== null ? [{ kind: 'open', origin: cluster.reporter }] : []),
-      ...(!isIdle && { silenceMs: SILENCE_MS }),
+      ...(pace !== 'idle' && { silenceMs: SILENCE_MS }),
     });
   }
 
@@ -133,16 +137,11 @@ export class Live {
     this.#listen();
     connect();
     setInterval(() => this.#tick(), POLL_MS);
-    let rest: ReturnType<typeof setTimeout> | undefined;
-    const restIfHidden = () => {
-      clearTimeout(rest);
-      rest = document.visibilityState === 'visible' ? undefined : setTimeout(() => this.#setIdle(true), IDLE_AFTER_MS);
-    };
-    restIfHidden();
+    INPUTS.forEach((kind) => addEventListener(kind, () => this.#pacer.wake(), { capture: true, passive: true }));
+    this.#pacer.setVisible(document.visibilityState === 'visible');
     document.addEventListener('visibilitychange', () => {
-      restIfHidden();
+      this.#pacer.setVisible(document.visibilityState === 'visible');
       if (document.visibilityState === 'visible') {
-        this.#setIdle(false);
         connect();
         // Recalibrate the replicas' clocks, because the local monotonic clock stops during sleep.
         void this.survey();
@@ -167,20 +166,23 @@ export class Live {
     this.#chat.sender.retryNow();
   }
 
-  #setIdle(isIdle: boolean): void {
-    if (isIdle !== this.#isIdle) {
-      this.#statements.isIdle = isIdle;
-      this.#openedMs = performance.now();
-      this.#listen();
+  #onPace(pace: Pace): void {
+    if (pace === 'active') {
+      // The next queries must wait for fresh statements, which the new stream has yet to bring.
+      void this.#statements.current();
     }
+    this.#statements.areRare = pace !== 'active';
+    this.#openedMs = performance.now();
+    this.#listen();
   }
 
   #listen(): void {
-    const { active, idle } = this.#streams;
-    const [wanted, other] = this.#isIdle ? [idle, active] : [active, idle];
-    other.stop();
+    const wanted = this.#streams[this.#pacer.pace];
+    Object.values(this.#streams)
+      .filter((stream) => stream !== wanted)
+      .forEach((stream) => stream.stop());
     // Hidden tabs that cannot share a stream would use up the browser's six connections. They poll.
-    if (this.#isOutside || (this.#isIdle && !idle.isShared)) {
+    if (this.#isOutside || (this.#isIdle && !wanted.isShared)) {
       wanted.stop();
     } else {
       wanted.start();
@@ -189,6 +191,11 @@ export class Live {
 
   #onEvent(news: News): void {
     const { cluster, replicas, sender } = this.#chat;
+    if (news.kind === 'alive') {
+      return;
+    } else if ('data' in news && news.kind !== 'statements') {
+      this.#pacer.wake();
+    }
     if (news.kind === 'mark') {
       // Marks have their own queue, and do not wake an idle tab.
       this.#chat.readMarks?.receive(textIn(field(parsed(news.data), 'mark')));
@@ -225,6 +232,8 @@ export class Live {
     const signed = await this.#statements.take(parsed(data), origin);
     signed.forEach((signedMs, id) => this.#carried.set(id, signedMs));
     this.#lastEvent.fresh = this.#freshCarried();
+    const fresh = [...signed.values()].filter((signedMs) => this.#statements.isFresh(signedMs)).length;
+    this.#stated = { atMs: performance.now(), fresh };
     this.#tick();
   }
 
@@ -284,6 +293,13 @@ export class Live {
       this.#listen();
       cluster.connect(!this.#isOutside);
     }
+    this.#pacer.observe(this.#isCalm, JSON.stringify([mark, cluster.status]));
+    if (this.#pacer.pace === 'quiet') {
+      if (this.#surveys === 0 && this.#isDue('survey', HEALTHY_MS)) {
+        void this.survey();
+      }
+      return;
+    }
     this.#checkDevices(mark);
     if (this.#isOutside) {
       // Keep fetching statements without a stream, because otherwise an outdated response would be
@@ -299,7 +315,7 @@ export class Live {
     if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? (isDegraded ? IDLE_UNCERTAIN_MS : HEALTHY_MS) : activeMs)) {
       void this.survey();
     }
-    if (this.#isIdle && performance.now() - this.#lastEvent.atMs > IDLE_POLL_MS && this.#isDue('poll', IDLE_POLL_MS)) {
+    if (this.#isIdle && performance.now() - this.#lastEvent.atMs > OVERDUE_MS && this.#isDue('poll', OVERDUE_MS)) {
       void this.#poll();
     }
     if (mark > this.#marks.looked) {
@@ -313,7 +329,7 @@ export class Live {
       this.#chat.userProfiles?.follow(this.#connections);
     }
     this.#chat.readMarks?.follow(this.#connections, this.#isIdle);
-    if (unconfirmed.isPolled && this.#isDue('unconfirmed', this.#isIdle ? IDLE_POLL_MS : OFFLINE_MS)) {
+    if (unconfirmed.isPolled && this.#isDue('unconfirmed', this.#isIdle ? OVERDUE_MS : OFFLINE_MS)) {
       unconfirmed.refresh();
     }
     if (rooms.current !== null && rooms.current.block < mark && this.#isDue('room', ROOM_MS)) {
@@ -332,6 +348,21 @@ export class Live {
         void this.#fetchEvidence(id);
       }
     }
+  }
+
+  /**
+   * True if nothing is outdated, and the serving replica's stream vouches for a quorum and for
+   * every member that is shown as online. Only then can a quiet stream keep the screens true.
+   */
+  get #isCalm(): boolean {
+    const { cluster, committee, devices, rooms, sender, source, unconfirmed } = this.#chat;
+    const { mark, present } = this.#statements;
+    const isStreaming = !this.#isOutside && cluster.isLive && cluster.reporter?.id === cluster.me;
+    const isStated =
+      this.#stated.fresh >= Math.max(committee.quorum, present) && performance.now() - this.#stated.atMs < OVERDUE_MS;
+    const oldest = Math.min(rooms.block, rooms.current?.block ?? mark, source.hasDevices ? devices.block : mark);
+    const hasWork = oldest < mark || this.#isListHinted || unconfirmed.isPolled || sender.waiting.some(({ isOpen }) => isOpen);
+    return isStreaming && isStated && !hasWork && !this.#isStageOpen();
   }
 
   /**
@@ -370,7 +401,7 @@ export class Live {
    */
   #carries(): number {
     const isNew = performance.now() - this.#openedMs < GRACE_MS;
-    return isNew ? this.#chat.committee.n : this.#isIdle ? this.#lastEvent.fresh : this.#freshCarried();
+    return isNew ? this.#chat.committee.n : this.#statements.areRare ? this.#lastEvent.fresh : this.#freshCarried();
   }
 
   #freshCarried(): number {

@@ -194,7 +194,7 @@ test('no lie on any route is ever shown, and the liar alone is named', async ({ 
   // A route that is added to the page gets its lies here.
   expect(
     [...proxies.routes].filter(
-      (route) => ![...ROUTES, 'live', ...UNSIGNED, ...ATTESTED, ...UNCONFIRMED, ...MARKS].includes(route),
+      (route) => ![...ROUTES, 'live', 'live alive', ...UNSIGNED, ...ATTESTED, ...UNCONFIRMED, ...MARKS].includes(route),
     ),
   ).toEqual([]);
 });

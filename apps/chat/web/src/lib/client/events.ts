@@ -4,6 +4,7 @@
  */
 
 import { MAX_ANSWER_BYTES, type Origin, type Replicas } from 'outvote-client/core';
+import type { Pace } from './pace.ts';
 
 /** How long a connection may take to open before the next replica is tried. */
 const OPEN_MS = 1_000;
@@ -12,8 +13,8 @@ const OPEN_MS = 1_000;
  */
 const RETRY_MS = 1_000;
 /**
- * How long a stream may be silent before it is abandoned. Replicas send statements twice a second,
- * but a hung replica keeps the connection open and sends nothing.
+ * How long a stream may be silent before it is abandoned. Replicas send statements or a heartbeat
+ * every second, but a hung replica keeps the connection open and sends nothing.
  */
 const SILENCE_MS = 3_000;
 /**
@@ -31,7 +32,7 @@ const FLOOD = 20 * MAX_EVENTS;
 
 const KINDS = ['statements', 'entries', 'room', 'evidence', 'unconfirmed', 'mark', 'profiles'] as const;
 
-export type ServerEvent = { kind: (typeof KINDS)[number]; data: string; origin: Origin };
+export type ServerEvent = { kind: (typeof KINDS)[number] | 'alive'; data: string; origin: Origin };
 /** An event from the stream, or a notice that the connection to `origin` was opened or lost. */
 export type News = ServerEvent | { kind: 'open' | 'lost'; origin: Origin };
 
@@ -39,7 +40,7 @@ export class Events {
   readonly #replicas: Replicas;
   readonly #path: () => Promise<string>;
   readonly #emit: (news: News) => void;
-  readonly #isIdle: boolean;
+  readonly #pace: Pace;
   /** The replicas whose connection failed in this round of attempts. A pause follows each round. */
   readonly #tried = new Set<number>();
   #source: EventSource | null = null;
@@ -53,8 +54,8 @@ export class Events {
   /**
    * `path` is called for every connection, because the path may contain a signature that expires.
    */
-  constructor(replicas: Replicas, path: () => Promise<string>, emit: (news: News) => void, isIdle = false) {
-    this.#isIdle = isIdle;
+  constructor(replicas: Replicas, path: () => Promise<string>, emit: (news: News) => void, pace: Pace = 'active') {
+    this.#pace = pace;
     this.#replicas = replicas;
     this.#path = path;
     this.#emit = emit;
@@ -70,8 +71,10 @@ export class Events {
     if (origin === undefined || attempt !== this.#attempt) {
       return;
     }
-    const source = new EventSource(origin.url + path + (this.#isIdle ? `${path.includes('?') ? '&' : '?'}idle=true` : ''));
-    const silenceMs = this.#isIdle ? IDLE_SILENCE_MS : SILENCE_MS;
+    const pace = this.#pace;
+    const flag = pace === 'active' ? '' : `${path.includes('?') ? '&' : '?'}${pace}=true`;
+    const source = new EventSource(origin.url + path + flag);
+    const silenceMs = pace === 'idle' ? IDLE_SILENCE_MS : SILENCE_MS;
     this.#source = source;
     const leaveIn = (waitMs: number) => {
       clearTimeout(this.#timer);
@@ -85,7 +88,8 @@ export class Events {
     // The browser would keep retrying the same dead replica, so switch to the next, which has the
     // same data.
     source.onerror = () => this.#leave(origin);
-    for (const kind of KINDS) {
+    // On the other streams, heartbeats must not make up for missing statements.
+    for (const kind of pace === 'quiet' ? [...KINDS, 'alive' as const] : KINDS) {
       let second = 0;
       let count = 0;
       source.addEventListener(kind, (event) => {
@@ -117,6 +121,6 @@ export class Events {
     if (isLast) {
       this.#tried.clear();
     }
-    this.#timer = setTimeout(() => void this.listen(), isLast ? (this.#isIdle ? IDLE_RETRY_MS : RETRY_MS) : 0);
+    this.#timer = setTimeout(() => void this.listen(), isLast ? (this.#pace === 'idle' ? IDLE_RETRY_MS : RETRY_MS) : 0);
   }
 }

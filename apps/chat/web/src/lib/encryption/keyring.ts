@@ -28,7 +28,7 @@ export class Keyring {
     this.#settled = `settled/${cluster}/${device}/${room}`;
   }
 
-  /** Records that a list has nothing left for this device, for as long as `state` stays the same. */
+  /** Records that a list has nothing left for this device, as long as `state` stays the same. */
   settle(listing: Listing, state: string): Promise<void> {
     return transact(['keys'], 'readwrite', async (store, wait) => {
       await wait(store('keys').put(state, `${this.#settled}/${listing}`));

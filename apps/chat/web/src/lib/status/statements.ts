@@ -70,8 +70,8 @@ export class Statements {
    */
   readonly #away = new Set<number>();
   #getReady: () => void = () => undefined;
-  /** Set while the tab is idle, when statements arrive rarely. */
-  isIdle = false;
+  /** Set while the tab is quiet or idle, when statements arrive rarely. */
+  areRare = false;
   #isRenewing = false;
 
   constructor(replicas: Replicas, committee: Committee, onLie: OnLie, now = clockWithSleep()) {
@@ -114,10 +114,10 @@ export class Statements {
   }
 
   /**
-   * Returns the freshness mark once it is up to date. An idle tab first requests fresh statements.
+   * Returns the freshness mark once it is up to date. Rare statements are renewed first.
    */
   async current(): Promise<number> {
-    if (this.isIdle && !this.#isRenewing && this.fresh().length < Math.min(this.#committee.quorum, this.present)) {
+    if (this.areRare && !this.#isRenewing && this.fresh().length < Math.min(this.#committee.quorum, this.present)) {
       this.#isRenewing = true;
       this.ready = new Promise<void>((resolve) => (this.#getReady = resolve)).finally(() => (this.#isRenewing = false));
       void this.survey();

@@ -31,6 +31,8 @@ export class RoomPins {
   #isSettled = $state(false);
   /** The situation at the last read of the notebook, used to skip redundant reads. */
   #polled = '';
+  /** The present interval of `REREAD_MS`, and the freshness mark at its start. */
+  #period = { number: 0, mark: 0 };
   /** The rooms whose origin (K3) this tab has verified, each with its rotation number. */
   readonly #origins = new Set<string>();
 
@@ -135,7 +137,12 @@ export class RoomPins {
     const isWaiting = !this.#isSettled || this.#rooms.some(({ name }) => !this.isConfirmed(name));
     const keys = encryption.known(encryption.notebook)?.keys.size;
     const due = await this.#due();
-    const period = Math.floor(Date.now() / REREAD_MS);
+    const number = Math.floor(Date.now() / REREAD_MS);
+    if (number !== this.#period.number) {
+      this.#period = { number, mark: source.mark };
+    }
+    // A failed write is repeated in every period, but newer pins need a newer block.
+    const period = due.length > 0 ? number : this.#period.mark;
     const situation = JSON.stringify([due, period, isNew && [keys, this.#isInGrace, isWaiting && source.mark]]);
     if ((isNew || due.length > 0) && situation !== this.#polled) {
       await this.write();
