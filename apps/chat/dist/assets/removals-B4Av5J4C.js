@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-Dk_O2pUG.js";

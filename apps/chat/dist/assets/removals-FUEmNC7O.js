@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-DQzAy3Kf.js";
