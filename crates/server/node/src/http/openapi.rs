@@ -61,7 +61,7 @@ impl Route {
 
     /// Describes a request body of raw bytes.
     #[must_use]
-    pub(super) fn binary_body(self) -> Self {
+    pub fn binary_body(self) -> Self {
         Self { body: Some((super::blobs::MEDIA_TYPE, schema::text())), ..self }
     }
 
