@@ -55,7 +55,8 @@ async fn a_restored_friend_keeps_her_key_and_everybody_starts_with_other_contact
     let unjoined = friends.start(2, FIRST).await.clone();
     let sending = tokio::spawn(async move { unjoined.send(Command::Say("early".into())).await });
     until_async("the command is stored", PATIENCE, async || friends.peer(2).pending().await.unwrap().pop())
-        .await;
+        .await
+        .unwrap();
     friends.stop(2).await;
     assert!(matches!(sending.await.unwrap(), Err(CallError::Postponed)));
     Peer::restore(friends.directory(2), FIRST, Some(backup)).await.unwrap();
