@@ -240,7 +240,7 @@ impl PayloadTree {
 
     /// Finds operation `index` of the request with the ID `id` in this tree's `block`, and returns
     /// it with its path to the payload root. For a nested request, the path's position is that of
-    /// the request's leaf, and the operation's own [`SIBLINGS`] siblings precede those of that leaf.
+    /// the request's leaf, and the operation's own [`SIBLINGS`] siblings precede that leaf's.
     #[must_use]
     pub fn prove<'a>(
         &self,

@@ -71,8 +71,8 @@ impl Previous<'_> {
         Ok(capture.archive.block(last)?.is_some_and(|block| block.id() == certificate.id))
     }
 
-    /// Links all selected files, and returns their entries. Links none if one of them is damaged, or
-    /// if the file system has no hard links, as exFAT.
+    /// Links all selected files, and returns their entries. Links none if one of them is damaged,
+    /// or if the file system has no hard links.
     fn link(
         &self,
         is_selected: impl Fn(&Path) -> bool,
