@@ -18,6 +18,7 @@ mod messages;
 
 mod demo_reset;
 mod marks;
+mod receipt_pages;
 mod receipts;
 mod requests;
 mod seen;
@@ -122,8 +123,10 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
                 .with_state(handle.clone()),
         )
     };
-    let proofs =
-        AppRoutes::new().get("/api/v1/receipts", receipts::about(), receipts::receipt).with_state(gateway);
+    let proofs = AppRoutes::new()
+        .get("/api/v1/receipts", receipts::about(), receipts::receipt)
+        .get("/api/v1/receipt-pages", receipt_pages::about(), receipt_pages::page)
+        .with_state(gateway);
     let events = AppRoutes::new().get("/api/v1/events", events::about(), events::events).with_state(feed);
     let page = AppRoutes::new().get("/", page::about(), page::page);
     asking.merge(reading).merge(signed).merge(acting).merge(proofs).merge(events).merge(page).map(|router| {

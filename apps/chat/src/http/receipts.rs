@@ -82,13 +82,11 @@ pub(crate) async fn receipt(
                 committee's file";
         return Err(ApiError::new(StatusCode::NOT_FOUND, "earlier-committee", message, hint));
     };
-    // A private chat's replicas show this one every payload, including that of a deleted message.
-    let is_proven = |receipt: &Receipt| {
-        payloads.contains(&receipt.operation.payload.0) || !handle.is_private() && !payloads.is_empty()
-    };
     match look_up(&gateway, block, query.position, payloads.clone()).await? {
         Lookup::Found(receipt) => {
-            if is_proven(&receipt) || is_public && is_for(reader, &receipt, handle).await? {
+            if is_of_entry(handle, &receipt, &payloads)
+                || is_public && is_for(reader, &receipt, handle).await?
+            {
                 return Ok(axum::Json(*receipt));
             }
         }
@@ -105,6 +103,12 @@ pub(crate) async fn receipt(
     let hint = "use the message's sequence and position, or try again in a moment; a private room requires a \
             signed `question`";
     Err(ApiError::new(StatusCode::NOT_FOUND, "no-receipt", message, hint))
+}
+
+/// Returns true if a receipt may be shown to the reader of the entry with these possible payloads.
+pub(super) fn is_of_entry(handle: &NodeHandle, receipt: &Receipt, payloads: &[Vec<u8>]) -> bool {
+    // A private chat's replicas show this one every payload, including that of a deleted message.
+    payloads.contains(&receipt.operation.payload.0) || !handle.is_private() && !payloads.is_empty()
 }
 
 /// Responds to `StoreMessage::Receipt`. The client supplies the payload, so a deleted message's
@@ -130,14 +134,14 @@ pub(super) async fn without_payload(gateway: &Gateway, query: Vec<u8>) -> Result
     })
 }
 
-enum Lookup {
+pub(super) enum Lookup {
     Found(Box<Receipt>),
     Forgotten { oldest: Sequence },
     Missing,
 }
 
 /// Collects a receipt from the replicas, without any access check.
-async fn look_up(
+pub(super) async fn look_up(
     gateway: &Gateway,
     block: Sequence,
     position: u32,
@@ -159,7 +163,10 @@ async fn look_up(
 
 /// Runs the caller's `Entries` query, and returns its room and the entries. Anybody who may read an
 /// entry may fetch its receipt.
-async fn entries_of(handle: &NodeHandle, query: Vec<u8>) -> Result<(String, Vec<EntryView>), ApiError> {
+pub(super) async fn entries_of(
+    handle: &NodeHandle,
+    query: Vec<u8>,
+) -> Result<(String, Vec<EntryView>), ApiError> {
     let inner = match ChatQuestion::decode(&query) {
         Ok(ChatQuestion::Signed { question, .. } | ChatQuestion::Vouched { question, .. }) => {
             ChatQuestion::decode(&question)
@@ -176,7 +183,7 @@ async fn entries_of(handle: &NodeHandle, query: Vec<u8>) -> Result<(String, Vec<
 }
 
 /// Returns the possible payloads of the operation that posted an entry.
-async fn payloads_of(handle: &NodeHandle, room: &str, entry: &EntryView) -> Vec<Vec<u8>> {
+pub(super) async fn payloads_of(handle: &NodeHandle, room: &str, entry: &EntryView) -> Vec<Vec<u8>> {
     let query = ChatQuestion::MessageBlob { room: room.into(), index: entry.index };
     match LocalReader::signing(handle).ask(&query).await {
         Ok(ChatAnswer::MessageBlob { id, approvals }) => vec![entry.blob_payload(room, id, approvals)],

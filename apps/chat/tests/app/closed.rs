@@ -39,6 +39,13 @@ async fn a_receipt_reveals_a_private_room_only_to_its_readers() {
     let adas = format!("{place}&question={}", ada.signed_query(&cluster, &entries("attic")));
     let shown = cluster.get_until(0, &adas, |shown| shown.status == 200).await.json();
     assert_eq!(proven(&cluster, &shown).payload, post("attic", "secret").encode());
+    // A page has the same receipt in two parts.
+    let page = format!("/api/v1/receipt-pages?question={}", ada.signed_query(&cluster, &entries("attic")));
+    let page = cluster.get_until(0, &page, |page| page.json()["receipts"][0].is_object()).await.json();
+    let mut joined = page["shared"][0].as_object().unwrap().clone();
+    assert!(joined.contains_key("ordered") && joined.contains_key("replies"));
+    joined.extend(page["receipts"][0]["own"].as_object().unwrap().clone());
+    assert_eq!(proven(&cluster, &json!(joined)).payload, post("attic", "secret").encode());
     // A member's key proves nothing, and neither does a stranger's signature.
     let bobs = bob.signed_query(&cluster, &entries("attic"));
     for (asked, status) in [

@@ -157,6 +157,10 @@ async fn ask(cluster: &Cluster, route: &Served, ada: &mut Person, place: &str) -
     if route.method == "get" {
         let query = match route.path.as_str() {
             "/api/v1/receipts" => format!("?{place}"),
+            "/api/v1/receipt-pages" => {
+                let entries = crate::signed_answers::entries("lobby", None, 10);
+                format!("?question={}", ada.signed_query(cluster, &entries))
+            }
             // Which rules hold.
             "/api/v1/ask" | "/api/v1/answers" => "?question=08".into(),
             "/api/v1/unconfirmed" | "/api/v1/marks" => {

@@ -61,7 +61,7 @@ async fn reads(world: &World, role: Role, path: &str, room: &str) -> bool {
     let contents = &world.rooms[room];
     let entry = question(&secret_entry(world, room));
     let (parameters, wanted) = match path {
-        "/api/v1/ask" | "/api/v1/answers" => (entry, secret(room)),
+        "/api/v1/ask" | "/api/v1/answers" | "/api/v1/receipt-pages" => (entry, secret(room)),
         "/api/v1/receipts" => {
             let message = &contents.message;
             (

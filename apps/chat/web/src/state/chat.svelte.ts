@@ -4,6 +4,7 @@
  */
 
 import { forceReload } from '../lib/browser/leaving.ts';
+import type { Receipts } from '../lib/client/receipts.ts';
 import { describeRejection } from '../lib/client/rejections.ts';
 import { baseUrl, isLocal } from 'outvote-client/browser';
 import { CoreClient, type Outcome, ownKey, Replicas, replicasOf, type Signer, type SigningKey, Trust } from 'outvote-client/core';
@@ -155,13 +156,11 @@ export class Chat {
     this.#statements.onMark = (mark) => record(this.blocksBefore + mark);
     const queryClient = client.openQueries(this.#statements);
     this.source = new ChatSource(queryClient, key, committee.clientDomain, committee.demo);
-    const { replicas, source, me, offlineCopy } = this;
-    const receipts = async () =>
-      new (await import('../components/lazy.ts')).Receipts(replicas, committee, onLie, this.blocksBefore);
+    const { source, me, offlineCopy } = this;
     this.people = new People(source);
     this.lists = new CheckedLists(source, clustersOf(description, first));
     this.devices = new OwnDevices(this);
-    const services = { source, receipts, offlineCopy };
+    const services = { source, receipts: () => this.receipts(), offlineCopy };
     this.rooms = new Rooms(services, new Reading(clusterId), me, (room, entry) => this.notifier.notify(room, entry));
     this.announced = new Announced(clusterId);
     this.rooms.unconfirmed = (room) => this.unconfirmed.inbox?.unreadIn(room) ?? [];
@@ -430,6 +429,11 @@ export class Chat {
       this.rooms.enter(room);
       this.open(room);
     }
+  }
+
+  async receipts(): Promise<Receipts> {
+    const { Receipts } = await import('../components/lazy.ts');
+    return new Receipts(this.replicas, this.committee, this.client.onLie, this.blocksBefore);
   }
 
   get freshStatements(): Statement[] {

@@ -4,13 +4,14 @@
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
-import { formatJson, toHex } from 'outvote-client/encoding';
+import { formatJson, type Json, toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
 import type { File, FileReference } from '../lib/chat/content.ts';
 import { filePath, messageJson, transcript } from '../lib/chat/export-format.ts';
 import { NAME_REACH } from '../lib/chat/order.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import { saveBytes } from '../lib/browser/save.ts';
+import { RECEIPTS_PER_PAGE } from '../lib/client/receipts.ts';
 import { type ExportedPoll, exportPoll } from '../lib/polls/export.ts';
 import { clusterNowMs } from '../lib/status/cluster-clock.ts';
 import { list, plural } from '../lib/text/english.ts';
@@ -47,8 +48,9 @@ export async function exportRoom(chat: Chat, name: string, { title, hasReceipts,
    */
   const saved = new Map<number, string>();
   const attached = undeleted.flatMap(({ index, key, file }) => (file === null ? [] : { index, key, file }));
-  const files = await fetchAll(attached, 'file', (item) => fileOf(chat, room, item, saved), onProgress);
-  const receipts = await fetchAll(hasReceipts ? undeleted : [], 'receipt', ({ index }) => receiptOf(room, index), onProgress);
+  const onFiles = (done: number) => onProgress(`${done} of ${plural(attached.length, 'file')}`);
+  const files = await fetchAll(attached, (item) => fileOf(chat, room, item, saved), onFiles);
+  const receipts = hasReceipts ? await receiptsOf(chat, room, undeleted, onProgress) : [];
   const polls = new Map<number, ExportedPoll>();
   const results: (ExportedPoll | null)[] = [];
   for (const item of undeleted) {
@@ -86,13 +88,12 @@ export async function exportRoom(chat: Chat, name: string, { title, hasReceipts,
 
 async function fetchAll<T>(
   items: readonly T[],
-  what: string,
   fetchOne: (item: T) => Promise<ZipEntry | null>,
-  onProgress: OnProgress,
+  onDone?: (count: number) => void,
 ): Promise<(ZipEntry | null)[]> {
   const fetched: (ZipEntry | null)[] = [];
   for (let start = 0; start < items.length; start += AT_ONCE) {
-    onProgress(`${start} of ${plural(items.length, what)}`);
+    onDone?.(start);
     fetched.push(...(await Promise.all(items.slice(start, start + AT_ONCE).map(fetchOne))));
   }
   return fetched;
@@ -136,7 +137,24 @@ async function downloadBlob(chat: Chat, room: Room, file: FileReference): Promis
   return { data, checksum, hash: toHex(hasher.digest()) };
 }
 
-async function receiptOf(room: Room, index: number): Promise<ZipEntry | null> {
-  const check = await room.receipt(index);
-  return check.kind === 'checked' ? { name: `receipts/${index}.json`, content: `${formatJson(check.receipt)}\n` } : null;
+/** Fetches receipts by the page, and one by one those that a page lacks. */
+async function receiptsOf(chat: Chat, room: Room, messages: readonly MessageItem[], onProgress: OnProgress) {
+  const entries = messages.flatMap(({ index }) => room.entries.at(index)?.entry ?? []).sort((a, b) => a.index - b.index);
+  const receipts = await chat.receipts();
+  const all: (ZipEntry | null)[] = [];
+  while (all.length < entries.length) {
+    onProgress(`${all.length} of ${plural(entries.length, 'receipt')}`);
+    const first = entries[all.length]?.index ?? 0;
+    const some = entries
+      .slice(all.length, all.length + RECEIPTS_PER_PAGE)
+      .filter(({ index }) => index < first + RECEIPTS_PER_PAGE);
+    const page = await receipts.page(some, await chat.source.receiptPageAccess(room.name, first, RECEIPTS_PER_PAGE));
+    all.push(...(await fetchAll(some, ({ index }) => receiptOf(room, index, page.get(index)))));
+  }
+  return all;
+}
+
+async function receiptOf(room: Room, index: number, fromPage: Json | undefined): Promise<ZipEntry | null> {
+  const check = fromPage === undefined ? await room.receipt(index) : { receipt: fromPage };
+  return 'receipt' in check ? { name: `receipts/${index}.json`, content: `${formatJson(check.receipt)}\n` } : null;
 }

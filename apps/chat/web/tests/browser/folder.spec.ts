@@ -42,10 +42,13 @@ test('the web app exports the same folder as `chat export`, without deleted cont
 
   await title(page).click();
   await page.getByLabel('Include a proof of each message').check();
+  const asked: string[] = [];
+  page.on('request', (request) => asked.push(...(/receipts|receipt-pages/.exec(request.url()) ?? [])));
   const [download] = await Promise.all([
     page.waitForEvent('download'),
     page.getByRole('button', { name: 'Export messages and files' }).click(),
   ]);
+  expect(asked).toEqual(['receipt-pages']);
   const archive = readFileSync(await download.path());
   const saved = unzip(archive);
   const folder = join(demo.home, '..', 'pantry');

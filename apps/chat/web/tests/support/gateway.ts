@@ -330,6 +330,9 @@ export class Gateways {
         return attested((signer) => profileOf(this.url(signer)));
       case 'nonces':
         return attested(() => nonceOf(url.pathname.slice(-64), 1, this.#sequence));
+      case 'receipt-pages':
+        // The web app fetches the receipts that a page lacks one by one.
+        return write({ shared: [], receipts: [] });
       case 'receipts': {
         const found = this.messages.find((message) => String(message.sequence) === url.searchParams.get('sequence'));
         return found === undefined ? missing : (this.lies[id]?.receipt ?? String)(found.receipt);

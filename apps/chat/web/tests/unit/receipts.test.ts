@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Replicas } from 'outvote-client/core';
-import { Writer } from 'outvote-client/encoding';
+import { formatJson, type Json, parseJson, Writer } from 'outvote-client/encoding';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { Receipts } from '../../src/lib/client/receipts.ts';
@@ -49,4 +49,30 @@ test('a receipt counts as forgotten only if every replica that responds says so'
   };
   assert.equal(await kindAfter('receipt-forgotten', 'receipt-forgotten'), 'forgotten');
   assert.equal(await kindAfter('receipt-forgotten', 'busy'), 'absent');
+});
+
+/** A page in which the receipt of entry `receiptIndex` claims to be that of entry 7. */
+function pageWith(receiptIndex: bigint): string {
+  const { operation, payload_path, result, result_path, ...shared } = parseJson(receiptOf(receiptIndex)) as Record<string, Json>;
+  const own = { operation, payload_path, result, result_path } as Json;
+  return formatJson({ shared: [{}, shared], receipts: [{ index: 7n, shared: 1n, own }] });
+}
+
+test('a page takes one request, and each of its receipts is verified like a single one', async () => {
+  const entries = [7, 9].map((index) => ({ room: 'lobby', index, sequence: 12, position: 2 }) as Entry);
+  const after = async (...pages: string[]) => {
+    const asked: number[] = [];
+    const liars: number[] = [];
+    const origins = pages.map((_, id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }));
+    const replicas = new Replicas(origins, (url) => {
+      asked.push(Number(new URL(url).port) - 4000);
+      return Promise.resolve(new Response(pages[asked.at(-1) ?? 0]));
+    });
+    const page = await new Receipts(replicas, cluster.committee, (id) => void liars.push(id)).page(entries, '');
+    return { page, asked, liars };
+  };
+  const page = new Map([[7, { ...(parseJson(receiptOf(7n)) as object) }]]);
+  assert.deepEqual(await after(pageWith(7n), pageWith(7n)), { page, asked: [0], liars: [] });
+  assert.deepEqual(await after(pageWith(8n), pageWith(7n)), { page, asked: [0, 1], liars: [0] });
+  assert.deepEqual(await after('{"receipts":[{"index":7,"shared":5,"own":"x"}]}'), { page: new Map(), asked: [0], liars: [0] });
 });

@@ -228,6 +228,11 @@ export class ChatSource {
       : `&reader=${toHex(this.#signer.publicKey)}`;
   }
 
+  /** Returns the signed query that authorises a page of receipts, from entry `first` on. */
+  async receiptPageAccess(room: string, first: number, limit: number): Promise<string> {
+    return toHex(await this.#sign({ kind: 'entries', room, after: first - 1, before: first + limit, limit }));
+  }
+
   /** Returns the query string with which the holder of a key may learn its nonce. */
   async ownNonceAccess(signer?: Signer): Promise<string> {
     return this.#isDemo ? '' : `?question=${toHex(await this.#sign({ kind: 'rules' }, signer))}`;
