@@ -4,10 +4,10 @@ use super::error::{ask, unexpected};
 use axum::Json;
 use axum::extract::State;
 use outvote::replica::ApiError;
-use outvote::replica::schema::{self, count, object, one_of};
 use outvote::{NodeHandle, Route};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, InvitationStatus};
 use outvote_operator::unstable::web::extract::{Segment, key};
+use outvote_operator::unstable::web::schema::{self, count, object, one_of};
 
 const KEY: &str = "the invitation link's public key, 64 hexadecimal digits";
 

@@ -6,12 +6,13 @@ use super::error::{ask_bytes, stopping};
 use crate::wall_clock::wall;
 use axum::extract::{FromRef, FromRequestParts};
 use axum::http::request::Parts;
-use outvote::replica::{ApiError, schema};
+use outvote::replica::ApiError;
 use outvote::unstable::local::read_state;
 use outvote::{NodeHandle, Route};
 use outvote_chat_core::ChatQuestion;
 use outvote_chat_core::writers::is_writer;
 use outvote_operator::unstable::web::extract::{QueryString, Segment, key};
+use outvote_operator::unstable::web::schema;
 use outvote_sdk::PublicKey;
 use serde::Deserialize;
 

@@ -3,7 +3,7 @@
 //! [`Program::web_api`](crate::Program::web_api) serves the standard routes. An application that
 //! needs others builds an [`AppRoutes`](outvote::AppRoutes) from these parts, and passes it to
 //! [`Node::routes`](outvote::Node::routes). Each [`Route`](outvote::Route) appears in
-//! `/openapi.json`.
+//! `/openapi.json`, and [`schema`] helps to describe its JSON.
 //!
 //! The replica acts as an untrusted [`Gateway`]: it forwards requests that a browser has signed,
 //! and relays the replicas' signatures, which the browser verifies.
@@ -11,9 +11,9 @@
 //! ```
 //! use axum::extract::State;
 //! use outvote::replica::ApiError;
-//! use outvote::replica::schema::{count, object};
 //! use outvote::{AppRoutes, NodeHandle, Route};
 //! use outvote_operator::unstable::web::extract::Json;
+//! use outvote_operator::unstable::web::schema::{count, object};
 //! use outvote_operator::unstable::web::submission::Submission;
 //! use outvote_operator::unstable::web::{Gateway, Statements, read_routes};
 //!
@@ -40,7 +40,7 @@
 
 pub use outvote_gateway::{Gateway, Statements, read_routes, with_slot};
 pub use outvote_gateway::{extract, file_headers, listener_slots, submission};
-pub use outvote_node::public_url;
+pub use outvote_node::{public_url, schema};
 
 /// The errors that every application's routes need, in the common JSON format.
 pub mod errors {

@@ -5,10 +5,10 @@ use axum::http::Request;
 use outvote::committee::ReplicaId;
 use outvote::prelude::*;
 use outvote::replica::ApiError;
-use outvote::replica::schema::text;
 use outvote::{AppRoutes, Cluster, NodeHandle, Route};
 use outvote_operator::unstable::web::extract::{Segment, key};
 use outvote_operator::unstable::web::outgoing::{TlsClient, exchange};
+use outvote_operator::unstable::web::schema::text;
 use outvote_operator::unstable::web::{Gateway, Statements, read_routes};
 use tokio::net::TcpStream;
 

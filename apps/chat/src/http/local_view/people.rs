@@ -6,9 +6,9 @@ use axum::Json;
 use axum::extract::State;
 use outvote::Route;
 use outvote::replica::ApiError;
-use outvote::replica::schema::{self, count, hexadecimal, object, text};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, IdentityView};
 use outvote_operator::unstable::web::extract::{Segment, key};
+use outvote_operator::unstable::web::schema::{self, count, hexadecimal, object, text};
 use serde_json::{Value, json};
 
 /// The OpenAPI description of the `key` path parameter.

@@ -6,9 +6,11 @@ use crate::http::error::unexpected;
 use axum::Json;
 use outvote::Route;
 use outvote::replica::ApiError;
-use outvote::replica::schema::{self, count, hexadecimal, maybe, object, one_of, text, up_to, whole};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, RoomView};
 use outvote_operator::unstable::web::extract::{QueryString, Segment, key, optional_key};
+use outvote_operator::unstable::web::schema::{
+    self, count, hexadecimal, maybe, object, one_of, text, up_to, whole,
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -65,7 +65,9 @@ mod tests {
     #[test]
     fn the_applications_notes_are_limited_and_escaped_and_never_fail() {
         let note = Note { message: "stale\nFAIL  replica 1".into(), remedy: "x".repeat(1000) };
-        let replicas = vec![MemberStatus { notes: vec![("prices", note); 100], ..MemberStatus::default() }];
+        let mut member = MemberStatus::default();
+        member.notes = vec![("prices", note); 100];
+        let replicas = vec![member];
         let mut findings = Vec::new();
         examine(&ClusterStatus { replicas, ..ClusterStatus::default() }, &mut findings);
         findings.retain(|finding| finding.subject == "replica 0: prices");
