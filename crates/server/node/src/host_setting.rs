@@ -24,7 +24,7 @@ pub(crate) fn has_scheme(entry: &str) -> bool {
     entry.contains("://")
 }
 
-/// Returns the text with which links to a web app start: its origin and path, without a final slash.
+/// Returns the start of links to a web app: its origin and path, without a final slash.
 pub(crate) fn link_prefix(url: &Url) -> String {
     format!("{}{}", url.origin().ascii_serialization(), url.path().trim_end_matches('/'))
 }
