@@ -8,8 +8,8 @@ use outvote_types::{Member, Mode};
 
 /// Makes the replica in `dir` belong to the cluster with this invitation.
 ///
-/// A replica that the invitation lists votes as soon as it starts. Any other one waits until a member
-/// [proposes](crate::replica::NodeHandle::propose_change) to add it. Repeating this call is
+/// A replica that the invitation lists votes as soon as it starts. Any other one waits until a
+/// member [proposes](crate::replica::NodeHandle::propose_change) to add it. Repeating this call is
 /// harmless, also after the members or your contacts have changed.
 ///
 /// The sender may be dishonest, so say what you expect. `mode` is the cluster's fault
