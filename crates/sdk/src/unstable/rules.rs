@@ -23,8 +23,9 @@
 //!     let reader = state.reader();
 //!     // Old approvals stay valid, so refuse to go back.
 //!     let active = reader.get(b"rules").unwrap_or(vec![0, 1]);
+//!     let check = ApprovalCheck::new(switch, reader.members()?, version);
 //!     let is_due = version.to_be_bytes()[..] > active[..]
-//!         && ApprovalCheck::new(switch, reader.members()?, version).suffice(context.time, &approvals);
+//!         && check.suffice(context.time, &approvals);
 //!     is_due.then(|| {
 //!         state.put(b"rules", &version.to_be_bytes());
 //!         Answer::done(Vec::new())

@@ -71,7 +71,7 @@ impl Topic {
         Self { name: Some(name) }
     }
 
-    /// Returns the bytes that `signer` signs, for test vectors and for keys that are held elsewhere.
+    /// Returns the bytes that `signer` signs, for test vectors and for keys held elsewhere.
     #[must_use]
     pub fn signing_bytes(self, signer: &PublicKey, clients: &Domain, content: &[u8]) -> [u8; 65] {
         let name = self.name.map_or(&signer.0[..], str::as_bytes);
