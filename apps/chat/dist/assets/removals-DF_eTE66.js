@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-Bv0WKLWk.js";
