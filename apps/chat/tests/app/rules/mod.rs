@@ -21,7 +21,6 @@ mod guests;
 mod injected_bugs;
 mod invitation_vectors;
 mod invitations;
-#[cfg(feature = "routes")]
 mod invitations_served;
 mod joining;
 mod names;
