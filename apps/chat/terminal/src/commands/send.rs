@@ -65,9 +65,11 @@ impl Send {
         let room = context.resolve_room_for_sending(&typed).await?;
         let result = match self.original.as_ref().or(self.file.as_ref()) {
             Some(path) => {
-                let file = file::prepare(path, text, self.original.is_some())?;
+                let (attachment, source) = file::prepare(path, text, self.original.is_some())?;
                 // Stopping drops the upload, which cancels it and tells the user.
-                let sending = async { Ok(context.send_file(&room, file, context.transfer_progress()).await) };
+                let sending = async {
+                    Ok(context.send_file(&room, attachment, source, context.transfer_progress()).await)
+                };
                 let finished = unless_stopped(Box::pin(sending)).await;
                 if finished.is_err() {
                     // If the replicas are unreachable, the next upload frees the storage.

@@ -5,7 +5,7 @@ use crate::error::CommandError;
 use outvote::{KeyPair, PublicKey};
 use outvote_chat_client::internal::IMPORT_FOLDER;
 use outvote_operator::unstable::commands::HomeDir;
-use outvote_sdk::unstable::directory::files;
+use outvote_sdk::unstable::directory::{Identities, files};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -6,6 +6,7 @@ use crate::parsers::log_name;
 use outvote::{KeyPair, PublicKey};
 use outvote_chat::{ChatAnswer, ChatQuestion, MAX_PAGE, confusable_forms};
 use outvote_chat_client::session::{Reader, unexpected_response};
+use outvote_sdk::unstable::directory::Identities;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;
