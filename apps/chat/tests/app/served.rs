@@ -2,12 +2,12 @@
 
 use crate::cluster::{Cluster, Person, submission};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, Content};
+use outvote_sdk::Receipt;
 use outvote_sdk::keys::{sign_author, sign_request};
 use outvote_sdk::protocol::{
     Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody, ResultKind, encode,
 };
 use outvote_sdk::unstable::requests::sign_nested_request;
-use outvote_sdk::{PublicKey, Receipt};
 use serde_json::{Value, json};
 
 pub(crate) fn register(name: &str) -> ChatOperation {

@@ -40,6 +40,7 @@
 
 pub use outvote_gateway::{Gateway, Statements, read_routes, with_slot};
 pub use outvote_gateway::{extract, file_headers, listener_slots, submission};
+#[doc(inline)]
 pub use outvote_node::{public_url, schema};
 
 /// The errors that every application's routes need, in the common JSON format.
@@ -63,5 +64,6 @@ pub mod errors {
 /// }
 /// ```
 pub mod outgoing {
+    #[doc(inline)]
     pub use outvote_https::{TlsClient, exchange};
 }

@@ -8,6 +8,7 @@ use super::fixture::{PushCluster, ROOM, clients, seen_body, until};
 use crate::cluster::Person;
 use crate::devices::home::{list_of, new};
 use crate::served::{create, post, register};
+use outvote::unstable::messages::broadcast;
 use outvote_chat::devices::{Chain, DeviceEntry, ListsAfter};
 use outvote_chat::push::{PushConfig, Seen};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, PushLevel};
@@ -134,7 +135,7 @@ async fn forged_and_replayed_acknowledgements_suppress_nothing(scene: &mut Scene
     }
     let liar = cluster.replicas.handle(ReplicaId(2)).unwrap();
     for seen in [forged, raised, Vec::new(), sign(&stranger, &stranger, FUTURE), genuine.clone(), genuine] {
-        liar.forward_seen(Blob::new(seen).unwrap());
+        broadcast(liar, seen).unwrap();
     }
     scene.acknowledged(2).await;
     scene.post_text().await;
