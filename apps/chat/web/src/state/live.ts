@@ -1,7 +1,7 @@
 /**
  * Keeps the web app up to date through one replica's event stream. That replica cannot forge
  * events, because they are signed. If it withholds some, the members' status statements reveal
- * that, and the data is queried.
+ * that, and the data is queried. `Pacer` decides how often those statements arrive.
  */
 
 import { SharedStream } from 'outvote-client/browser';
@@ -295,6 +295,7 @@ export class Live {
     }
     this.#pacer.observe(this.#isCalm, JSON.stringify([mark, cluster.status]));
     if (this.#pacer.pace === 'quiet') {
+      // Everything below reacts to something that would have ended the quiet.
       if (this.#surveys === 0 && this.#isDue('survey', HEALTHY_MS)) {
         void this.survey();
       }
@@ -361,8 +362,9 @@ export class Live {
     const isStated =
       this.#stated.fresh >= Math.max(committee.quorum, present) && performance.now() - this.#stated.atMs < OVERDUE_MS;
     const oldest = Math.min(rooms.block, rooms.current?.block ?? mark, source.hasDevices ? devices.block : mark);
-    const hasWork = oldest < mark || this.#isListHinted || unconfirmed.isPolled || sender.waiting.some(({ isOpen }) => isOpen);
-    return isStreaming && isStated && !hasWork && !this.#isStageOpen();
+    const isOutdated = oldest < mark || this.#isListHinted || (source.version < CURRENT_RULES && this.#marks.rules < mark);
+    const isWaiting = cluster.witnesses.length > 0 || unconfirmed.isPolled || sender.waiting.some(({ isOpen }) => isOpen);
+    return isStreaming && isStated && !isOutdated && !isWaiting && !this.#isStageOpen();
   }
 
   /**

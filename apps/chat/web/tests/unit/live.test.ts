@@ -35,7 +35,15 @@ class Source extends EventTarget {
 
 /** Returns a tab that has just become quiet. Replica 0 serves it. */
 async function quietTab(context: TestContext) {
-  const world = { nowMs: 0, online: ALL, executed: 0, isStageOpen: false, isHung: false, isWithholding: false };
+  const world = {
+    nowMs: 0,
+    online: ALL,
+    executed: 0,
+    accuses: [] as number[],
+    isStageOpen: false,
+    isHung: false,
+    isWithholding: false,
+  };
   const traffic = { requests: 0, statements: 0 };
   const window = new EventTarget();
   context.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
@@ -47,8 +55,8 @@ async function quietTab(context: TestContext) {
     document: Object.assign(new EventTarget(), { visibilityState: 'visible' }),
   });
   const signed = (challenge = '00'.repeat(16)) => {
-    const { nowMs, executed } = world;
-    const statements = world.online.map((id) => statementOf(id, { timeUs: 1e15 + nowMs * 1_000, executed, challenge }));
+    const { nowMs, executed, accuses } = world;
+    const statements = world.online.map((id) => statementOf(id, { timeUs: 1e15 + nowMs * 1_000, executed, accuses, challenge }));
     return write({ statements: statements.map((statement) => signStatement(signers, statement)) });
   };
   const origins = ALL.map((id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }));
@@ -87,7 +95,7 @@ async function quietTab(context: TestContext) {
   let last = { state: '', atMs: 0 };
   const stream = () => {
     const source = Source.latest;
-    const state = `${world.online} ${world.executed}`;
+    const state = `${world.online} ${world.executed} ${world.accuses}`;
     const isDue = !source.isOpen || pace() === 'active' || state !== last.state || world.nowMs - last.atMs >= 30_000;
     if (world.isHung && source.url.port === '4000') {
       return;
@@ -154,6 +162,13 @@ test('a quiet tab shows within seconds that a member is offline, and that it is 
   world.online = ALL;
   await wait(1_000);
   assert.equal(cluster.shown?.marks[3], 'agrees');
+});
+
+test('an accusation without evidence ends the quiet, so that the evidence is fetched', async (context) => {
+  const { world, pace, wait } = await quietTab(context);
+  world.accuses = [2];
+  await wait(1_000);
+  assert.equal(pace(), 'active');
 });
 
 test('a quiet tab leaves a hung replica within seconds', async (context) => {
