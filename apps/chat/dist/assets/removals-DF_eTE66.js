@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-Bv0WKLWk.js";
