@@ -22,7 +22,7 @@ fn text_argument(names: [&str; 2]) -> Option<TextArgument> {
 
 /// Reorders the command line so that it is unambiguous: options first, then `--`, then the
 /// positional arguments.
-pub fn reorder(argv: Vec<OsString>, program: &Command) -> Vec<OsString> {
+pub(crate) fn reorder(argv: Vec<OsString>, program: &Command) -> Vec<OsString> {
     let Some(Grammar { start, before_text, is_optional, options }) = find(&argv, program) else {
         return argv;
     };

@@ -8,7 +8,7 @@
 
 use outvote::committee::ReplicaId;
 use outvote::protocol::Operation;
-use outvote::{Answer, Digest, KeyFile, KeyRole, NodeDir, load_committee};
+use outvote::{Answer, Digest, KeyFile, KeyRole, NodeDir, read_committee};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_testkit::impostor::{Impostor, Original, Script};
 use outvote_testkit::{Demo, Ended};
