@@ -11,7 +11,7 @@ const LETTERS: &str = "QMNVTDCERPXWBGH";
 /// The protocol's rules.
 pub(crate) const PROTOCOL_RULES: &str = "docs/reference/protocol-rules.md";
 /// The chat's rules, which have the letter G.
-pub(crate) const CHAT_RULES: &str = "docs/reference/chat.md";
+pub(crate) const CHAT_RULES: &str = "apps/chat/docs/spec/rules.md";
 
 /// Returns the document that must define the rule with this number.
 pub(crate) fn rules_document_of(number: &str) -> &'static str {

@@ -63,7 +63,7 @@ fn an_unknown_chat_rule_is_reported_with_the_chat_document() {
     let code = cited_in([("c.rs", "// G1, G7\n")]);
     let tests = cited_in([("t.rs", "// G1\n")]);
     let problems = coverage(&read_rules("- **G1** A name is unique.\n"), &code, &tests);
-    assert_eq!(problems, ["c.rs:1 cites G7, which docs/reference/chat.md does not have"]);
+    assert_eq!(problems, ["c.rs:1 cites G7, which apps/chat/docs/spec/rules.md does not have"]);
 }
 
 #[test]

@@ -21,7 +21,7 @@ fn citations(count: usize) -> String {
 fn tree_with_rules(directories: &[&str]) -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     let root = folder.path();
-    for part in ["docs/reference", "testing"].iter().chain(directories) {
+    for part in ["docs/reference", "apps/chat/docs/spec", "testing"].iter().chain(directories) {
         fs::create_dir_all(root.join(part)).expect("folders");
     }
     let protocol: String = (1..=90).map(|number| format!("- **V{number}** A rule.\n")).collect();
@@ -31,7 +31,7 @@ fn tree_with_rules(directories: &[&str]) -> tempfile::TempDir {
     let citing = (1..=50).fold(citing, |text, number| format!("{text}// Scenario {number}.\n"));
     fs::write(root.join("testing/scenarios.txt"), format!("## Scenarios\n\n{scenarios}")).expect("scenarios");
     fs::write(root.join("docs/reference/protocol-rules.md"), protocol).expect("the protocol's book");
-    fs::write(root.join("docs/reference/chat.md"), chat).expect("the chat's book");
+    fs::write(root.join("apps/chat/docs/spec/rules.md"), chat).expect("the chat's book");
     for part in ["apps/chat/src", "apps/chat/tests"] {
         fs::create_dir_all(root.join(part)).expect("folders");
         fs::write(root.join(part).join("a.rs"), &citing).expect("citations");

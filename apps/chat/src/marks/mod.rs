@@ -1,4 +1,4 @@
-//! The read marks that a replica keeps outside the log. `docs/reference/read-marks.md` specifies
+//! The read marks that a replica keeps outside the log. `apps/chat/docs/spec/read-marks.md` specifies
 //! them.
 
 mod forwarding;

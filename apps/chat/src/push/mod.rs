@@ -1,5 +1,5 @@
 //! Sends Web Push notifications. Every replica runs one sender, and the replicas take turns.
-//! `docs/reference/push.md` describes the protocol.
+//! `apps/chat/docs/spec/push.md` describes the protocol.
 //!
 //! `backlog`, `schedule`, `seen`, `failures` and `positions` are state machines without I/O, which
 //! receive the time as an argument. `endpoint`, `vapid`, `network` and `sender` make the HTTP

@@ -1,5 +1,5 @@
 //! Keeps devices' signed requests while the replicas cannot execute them. The rules U7 to U11 in
-//! `docs/reference/unconfirmed-messages.md` specify this.
+//! `apps/chat/docs/spec/unconfirmed-messages.md` specify this.
 
 mod service;
 mod store;

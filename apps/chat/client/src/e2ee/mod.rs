@@ -2,7 +2,7 @@
 //!
 //! A session encrypts and decrypts by itself. Use [`Device`] to turn on encryption in a room, or to
 //! show a room's verified members and safety number. [`Keyring`] has the local data of encrypted
-//! rooms. Rule numbers such as K4 refer to `docs/reference/encryption.md`.
+//! rooms. Rule numbers such as K4 refer to `apps/chat/docs/spec/encryption.md`.
 
 // Everything that a session reads passes through `decrypt`. `device_lists` and `rotations` verify
 // the device lists and rosters that replicas report, and `encrypt` chooses or rotates a room's key.

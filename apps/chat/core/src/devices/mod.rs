@@ -1,4 +1,4 @@
-//! A user's devices and recovery codes; see `docs/reference/devices.md`.
+//! A user's devices and recovery codes; see `apps/chat/docs/spec/devices.md`.
 //!
 //! A [`DeviceList`] names a user's devices, and `lists` validates changes to it. Replicas validate
 //! each new list, and clients independently validate a user's whole history in a [`Chain`]. Even

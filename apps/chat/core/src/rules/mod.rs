@@ -1,4 +1,4 @@
-//! The chat's rules, grouped by user action. `docs/reference/chat.md` specifies the rules,
+//! The chat's rules, grouped by user action. `apps/chat/docs/spec/rules.md` specifies the rules,
 //! and comments cite them by number.
 //!
 //! A rule that differs between rules versions tests a named predicate, such as
@@ -9,7 +9,7 @@
 //! A new operation must belong to a rules version that has not been released yet. If the newest
 //! version has been released, increase `NEWEST_RULES` in `formats/version.rs` and in the web app.
 //!
-//! First write the rule in `docs/reference/chat.md`, with the next free number. Add a variant to
+//! First write the rule in `apps/chat/docs/spec/rules.md`, with the next free number. Add a variant to
 //! `ChatOperation` and to `ChatAnswer`, with a number that no other variant has ever had, and give
 //! its version in `history/operations.rs`. Do not put a room or a user in the result, because
 //! results are stored in blocks, where anybody can read them.

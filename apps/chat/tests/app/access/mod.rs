@@ -1,5 +1,5 @@
 //! Tries every query, route and subscription in every role, and compares the outcomes with the
-//! table in `docs/reference/access.md`.
+//! table in `apps/chat/docs/spec/access.md`.
 
 mod client_port;
 mod queries;
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 use world::{OTHER, OWN, PUBLIC, Role, World};
 
-const MANUAL: &str = include_str!("../../../../../docs/reference/access.md");
+const MANUAL: &str = include_str!("../../../docs/spec/access.md");
 
 /// These need requests that wait for a quorum, so they are tried after two replicas have stopped.
 const WITHOUT_QUORUM: [&str; 4] =

@@ -1,4 +1,4 @@
-//! Tests the chat's rules (`docs/reference/chat.md`), and upgrades between rules versions.
+//! Tests the chat's rules (`apps/chat/docs/spec/rules.md`), and upgrades between rules versions.
 
 pub mod town;
 

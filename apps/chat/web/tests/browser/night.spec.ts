@@ -1,6 +1,6 @@
 /**
  * Friends keep talking while two of four real replicas sleep
- * (docs/reference/unconfirmed-messages.md).
+ * (apps/chat/docs/spec/unconfirmed-messages.md).
  */
 
 import { readFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-//! A test client that implements `docs/reference/encryption.md` with the production checks and
+//! A test client that implements `apps/chat/docs/spec/encryption.md` with the production checks and
 //! formats.
 
 use crate::rules::town::{Town, code, committee, person};

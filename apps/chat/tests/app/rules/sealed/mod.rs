@@ -1,5 +1,5 @@
 //! Tests end-to-end encrypted ("sealed") rooms: the replicas' rules and the clients' checks
-//! (`docs/reference/encryption.md`).
+//! (`apps/chat/docs/spec/encryption.md`).
 
 pub(crate) mod client;
 mod forgeries;

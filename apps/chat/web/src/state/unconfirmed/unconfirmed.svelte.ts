@@ -1,5 +1,5 @@
 /**
- * Connects the chat to `docs/reference/unconfirmed-messages.md`. Most of that code is needed only
+ * Connects the chat to `apps/chat/docs/spec/unconfirmed-messages.md`. Most of that code is needed only
  * while the quorum is missing, so it is loaded on demand.
  */
 
