@@ -82,7 +82,7 @@ async fn only_origins_on_listed_hosts_are_allowed_whatever_host_a_proxy_sends() 
         (OWN, "https://app.example.org", IN),
         ("outvote_upstream", "https://app.example.org", IN),
         ("app.example.org", "https://app.example.org:8443", IN),
-        (OWN, "https://CHAT.example.org.", IN),
+        (OWN, "https://APP.example.org.", IN),
         (OWN, "https://friends.example.org", IN),
         (OWN, "https://wiki.example.org", IN),
         (OWN, "https://home.example.org", IN),
