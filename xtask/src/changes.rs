@@ -17,6 +17,10 @@ const TESTED_ELSEWHERE: &[(&str, &str)] = &[
 const WEB_SOURCES: &[&str] = &["apps/chat/web/", "packages/", "package.json", "package-lock.json"];
 /// The web app's build and the manual, part of which that build contains.
 const WEB_BUILD: &[&str] = &["apps/chat/dist/", "docs/"];
+/// The chat's manual, which only the early checks read.
+const CHAT_MANUAL: &[&str] = &["apps/chat/docs/"];
+/// The exception in that manual: the chat's tests try each cell of its table.
+const CHAT_PERMISSIONS: &str = "apps/chat/docs/spec/access.md";
 /// The small PBFT, which is not a member of the workspace.
 const TINY_BFT: &[&str] = &["examples/tiny-bft/"];
 /// Only the laboratory compiles these sources of the program.
@@ -39,6 +43,9 @@ impl Changes {
         let mut changes = Self::default();
         for file in files {
             let is_below = |prefixes: &[&str]| prefixes.iter().any(|prefix| file.starts_with(prefix));
+            if is_below(CHAT_MANUAL) && *file != CHAT_PERMISSIONS {
+                continue;
+            }
             if is_below(WEB_SOURCES) {
                 changes.steps.extend(["page", "units", "build", "browser"]);
             } else if is_below(WEB_BUILD) {

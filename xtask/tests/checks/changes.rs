@@ -26,12 +26,14 @@ fn a_file_selects_its_innermost_package_and_the_package_that_tests_it() {
     assert_eq!(packages("crates/client/client-dir/src/lib.rs"), ["outvote-client-dir"]);
     assert_eq!(packages("apps/chat/terminal/src/lib.rs"), ["outvote-chat-terminal", "outvote-cli"]);
     assert_eq!(packages("crates/cli/src/commands/laboratory/sim.rs"), ["outvote-laboratory"]);
+    assert_eq!(packages("apps/chat/docs/spec/access.md"), ["outvote-chat"]);
     assert_eq!(packages("apps/chat/web/src/main.ts"), [""; 0]);
 }
 
 #[test]
 fn only_the_changed_parts_add_steps() {
     assert_eq!(steps(&[]), ["readme", "clippy"]);
+    assert_eq!(steps(&["apps/chat/docs/using.md"]), ["readme", "clippy"]);
     assert_eq!(steps(&["docs/bft.md"]), ["readme", "page", "clippy"]);
     assert_eq!(steps(&["crates/client/client/src/lib.rs"]), ["readme", "product", "slow", "clippy"]);
     assert_eq!(steps(&["xtask/src/lib.rs"]), ["readme", "build", "tests", "clippy", "measuring"]);
