@@ -1,5 +1,5 @@
-//! The read marks that a replica keeps outside the log. `apps/chat/docs/spec/read-marks.md` specifies
-//! them.
+//! The read marks that a replica keeps outside the log. `apps/chat/docs/spec/read-marks.md`
+//! specifies them.
 
 mod forwarding;
 mod rate_limit;

@@ -9,9 +9,9 @@
 //! A new operation must belong to a rules version that has not been released yet. If the newest
 //! version has been released, increase `NEWEST_RULES` in `formats/version.rs` and in the web app.
 //!
-//! First write the rule in `apps/chat/docs/spec/rules.md`, with the next free number. Add a variant to
-//! `ChatOperation` and to `ChatAnswer`, with a number that no other variant has ever had, and give
-//! its version in `history/operations.rs`. Do not put a room or a user in the result, because
+//! First write the rule in `apps/chat/docs/spec/rules.md`, with the next free number. Add a variant
+//! to `ChatOperation` and to `ChatAnswer`, with a number that no other variant has ever had, and
+//! give its version in `history/operations.rs`. Do not put a room or a user in the result, because
 //! results are stored in blocks, where anybody can read them.
 //!
 //! Add a file to this directory, and call it from `dispatch`. If the operation stores a new kind of

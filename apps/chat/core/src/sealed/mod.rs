@@ -5,7 +5,8 @@
 //!
 //! # Attacks that the checks stop
 //!
-//! `apps/chat/docs/spec/encryption.md` specifies the checks, and lists the attacks that remain possible.
+//! `apps/chat/docs/spec/encryption.md` specifies the checks, and `apps/chat/docs/security.md`
+//! lists the attacks that remain possible.
 //!
 //! One replica cannot withhold a rotation or a removal, because the client asks others too (K4). It
 //! cannot present an old rotation, device list or encryption key, because IDs form a chain, version

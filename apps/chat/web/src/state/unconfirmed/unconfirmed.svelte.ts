@@ -1,6 +1,6 @@
 /**
- * Connects the chat to `apps/chat/docs/spec/unconfirmed-messages.md`. Most of that code is needed only
- * while the quorum is missing, so it is loaded on demand.
+ * Connects the chat to `apps/chat/docs/spec/unconfirmed-messages.md`. Most of that code is needed
+ * only while the quorum is missing, so it is loaded on demand.
  */
 
 import { coalesced } from 'outvote-client/browser';
