@@ -13,6 +13,8 @@
 //! ```
 
 use crate::NodeHandle;
+#[cfg(feature = "demo")]
+pub use outvote_node::Behaviour;
 pub use outvote_node::{DemoReset, LiarRefusal, demo_directory, liar_refusal, lock_liar_changes};
 use outvote_session::QueryResponse;
 use std::sync::Arc;

@@ -1,9 +1,9 @@
 //! Polls while a replica lies.
 
 use crate::PROGRAM;
+use outvote::unstable::demo::Behaviour;
 use outvote_chat::demo_replacement;
 use outvote_chat_client::{ChatClient, NewPoll, PollResult};
-use outvote_node::Behaviour;
 use outvote_operator::unstable::commands::HomeDir;
 use outvote_testkit::{Demo, PATIENCE, until};
 use tokio::runtime::Runtime;
