@@ -176,6 +176,40 @@ async fn a_stranger_learns_nothing_with_200_ms_of_delay_each_way() {
     a_stranger_learns_nothing(Duration::from_millis(200)).await;
 }
 
+// P8, P16, R16: the copy has no valid signature, so its response shows whether it was verified.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_connection_that_has_proven_the_key_gets_results_for_an_unverified_copy() {
+    let cluster = Cluster::start(4, || Messenger.into_application()).await.unwrap();
+    let user = key();
+    let signed = request(&cluster, &user, 1, &Command::Send(key().public_key(), SECRET.into()));
+    let client = connect(cluster.committee(), &user).await;
+    let submission = client.untyped().start_signed(signed.clone());
+    let finished = settled(client.untyped(), submission.finished().await.unwrap()).await;
+    assert!(matches!(finished.outcome, Outcome::Committed(_)), "{finished:?}");
+    // Once the replica has executed a later block, it remembers the first request as executed.
+    let later = Command::Send(key().public_key(), "later".into());
+    let (_, later) = client.execute(later).with_details().await.unwrap();
+    let follower = ReplicaId(1);
+    let executed = cluster.handle(follower).unwrap().last_executed();
+    until("the replica has the blocks", || *executed.borrow() >= later.sequence).await;
+
+    let copy = Request { signature: Signature::default(), ..signed };
+    for (proven, gets_results) in [(&user, true), (&key(), false)] {
+        let (mut reader, mut writer) = connect_to(&cluster, follower).await;
+        assert!(say(&mut writer, &introduction(&cluster, proven, follower)).await);
+        assert!(say(&mut writer, &ToReplica::Submit(BoundedVec::truncated(vec![copy.clone()]))).await);
+        let has_results = loop {
+            match receive(&mut reader).await.expect("a response") {
+                ToClient::Results { .. } => break true,
+                ToClient::Invalid { .. } => break false,
+                _ => {}
+            }
+        };
+        assert_eq!(has_results, gets_results);
+    }
+    cluster.stop().await;
+}
+
 /// The placeholder for a key that signs in a browser.
 struct Elsewhere(PublicKey);
 

@@ -374,7 +374,7 @@ fn send_attestation(
 
 fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context: &ConnectionContext) {
     // R16: a nonce shows when its session sends requests.
-    if !context.state.proven_keys.may_see_nonce(id, &key) {
+    if !context.state.proven_keys.may_see_session(id, &key) {
         return;
     }
     // B1: use the shared budget, because a client's lookups stay queued after it disconnects.

@@ -83,8 +83,8 @@ impl ProvenKeys {
         !self.is_private || self.is_member(id, committee)
     }
 
-    /// R16: returns true if the connection may learn the next nonce of this session.
-    pub(super) fn may_see_nonce(&self, id: ConnectionId, session: &PublicKey) -> bool {
+    /// R16: returns true if the connection may learn this session's next nonce and all its results.
+    pub(super) fn may_see_session(&self, id: ConnectionId, session: &PublicKey) -> bool {
         !self.is_private || self.has(id, session)
     }
 

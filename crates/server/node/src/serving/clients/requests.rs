@@ -77,9 +77,9 @@ impl Submitter {
         let mut lookups: Vec<PublicKey> = requests.iter().filter(is_old).map(|raw| raw.session).collect();
         // Even a message without requests has to be read.
         let cost = requests.len().max(1);
-        // R16: a private application shows a result only to those who prove their request.
-        let may_skip =
-            !state.proven_keys.is_private && !state.admission.has_crowded_session.load(Ordering::Relaxed);
+        // P16, R16: without a proven key, only a verified copy entitles a connection to its result.
+        let may_skip = requests.iter().all(|raw| state.proven_keys.may_see_session(self.id, &raw.session))
+            && !state.admission.has_crowded_session.load(Ordering::Relaxed);
         let pause_us = state.admission.step(|admission, now| {
             lookups.retain(|session| !admission.has_executed(session));
             admission.on_requests(now, self.id, requests, may_skip);
@@ -164,11 +164,12 @@ impl Submitter {
     /// E4, P8: requests that were already executed are answered without verifying them again.
     fn answer_executed(&self, mut requests: Vec<Request>) -> Stage {
         let state = &self.context.state;
-        // R16: in a private application they are verified, or a guessed request would be answered.
-        if !state.proven_keys.is_private {
-            let done = requests.extract_if(.., |request| state.recent_requests.has(&request.digest()));
-            self.send_outcomes(done.map(|request| (request.body.session, request.body.nonce)).collect());
-        }
+        // R16: a stranger's request is verified first, or a response would confirm a guess.
+        let done = requests.extract_if(.., |request| {
+            state.proven_keys.may_see_session(self.id, &request.body.session)
+                && state.recent_requests.has(&request.digest())
+        });
+        self.send_outcomes(done.map(|request| (request.body.session, request.body.nonce)).collect());
         if requests.is_empty() { Stage::Answered } else { Stage::Unanswered(requests) }
     }
 
