@@ -89,7 +89,7 @@ pub fn has_marker(bytes: &[u8], markers: &[&[u8]]) -> bool {
 }
 
 fn jpeg(bytes: &[u8]) -> Option<Stripped> {
-    bytes.strip_prefix(JPEG)?.first().filter(|byte| **byte == markers::P)?;
+    bytes.strip_prefix(JPEG)?;
     // A file that is cut off can still be drawn in part, so it gets an end marker.
     let mut rest = Bytes::from([bytes, JPEG_END].concat());
     let mut kept = JPEG.to_vec();
@@ -98,28 +98,27 @@ fn jpeg(bytes: &[u8]) -> Option<Stripped> {
     loop {
         // img-parts stops at the header of a scan. It takes the rest for pixels, although more
         // segments, pictures and videos can follow.
-        let mut pixels_at = None;
+        let mut has_pixels = false;
         let mut read = JPEG.len();
         for segment in Jpeg::from_bytes(rest.clone()).ok()?.segments() {
-            read += segment.len();
-            if segment.has_entropy() {
-                pixels_at = Some(rest.len() - (segment.len_with_entropy() - segment.len()));
-            }
+            read = start_of_segment(&rest, read, segment.marker())? + segment.len();
+            has_pixels = segment.has_entropy();
             if let Some(data) = kept_of_segment(segment, &mut orientation, &mut embedded) {
                 kept.extend_from_slice(
                     &JpegSegment::new_with_contents(segment.marker(), data).encoder().bytes(),
                 );
             }
         }
-        let Some(pixels_at) = pixels_at else {
+        if !has_pixels {
+            let end = start_of_segment(&rest, read, markers::EOI)?;
             kept.extend(JPEG_END);
-            let appendix = rest.get(read..rest.len() - JPEG_END.len()).and_then(describe_appendix);
+            let appendix = describe_appendix(&rest[end..rest.len() - JPEG_END.len()]);
             return Some((kept, orientation, appendix.or(embedded)));
-        };
+        }
         // The pixels end at the next marker that is not a restart marker.
         let is_marker = |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xd0..=0xd7 | 0xff);
-        let end = pixels_at + rest[pixels_at..].windows(2).position(is_marker)?;
-        kept.extend_from_slice(&rest[pixels_at..end]);
+        let end = read + rest.get(read..)?.windows(2).position(is_marker)?;
+        kept.extend_from_slice(&rest[read..end]);
         // Make the remainder look like a JPEG of its own. Its buffer is not shared, so this copies
         // nothing.
         rest = rest.slice(end - JPEG.len()..);
@@ -127,6 +126,13 @@ fn jpeg(bytes: &[u8]) -> Option<Stripped> {
         remainder[..JPEG.len()].copy_from_slice(JPEG);
         rest = remainder.freeze();
     }
+}
+
+/// Returns the offset of a segment that follows `at` directly or after padding. img-parts also
+/// skips other bytes, and in a damaged file could then mistake metadata for a part of the picture.
+fn start_of_segment(bytes: &[u8], at: usize, marker: u8) -> Option<usize> {
+    let padding = bytes.get(at..)?.iter().take_while(|byte| **byte == markers::P).count().checked_sub(1)?;
+    (bytes.get(at + padding + 1) == Some(&marker)).then_some(at + padding)
 }
 
 /// Returns the data that a JPEG segment keeps, or `None` if the whole segment is removed.
@@ -195,7 +201,7 @@ fn next_png_chunk(rest: &mut Bytes) -> Option<PngChunk> {
 }
 
 fn webp(bytes: &[u8]) -> Option<Stripped> {
-    bytes.starts_with(b"RIFF").then_some(())?;
+    bytes.strip_prefix(b"RIFF")?;
     let mut webp = WebP::from_bytes(Bytes::copy_from_slice(bytes)).ok()?;
     let appendix = bytes.get(usize::try_from(webp.len()).ok()?..).and_then(describe_appendix);
     let mut orientation = UPRIGHT;

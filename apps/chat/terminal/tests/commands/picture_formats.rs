@@ -72,6 +72,8 @@ fn a_jpeg_loses_the_metadata_between_and_after_its_scans() {
     let picture = strip_metadata(&photo).unwrap();
     assert_eq!(picture.bytes, [b"\xff\xd8", scan, table, scan, b"\xff\xff\xd9"].concat());
     assert_eq!(picture.appendix, Some("the video of a motion photo"));
+    let with_stray_bytes = [b"\xff\xd8", &table[..], b"stray", scan].concat();
+    assert!(strip_metadata(&with_stray_bytes).is_none(), "the sender must be asked instead");
 }
 
 #[test]
