@@ -3,6 +3,10 @@
 use crate::layers::Row;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Cargo reports one graph, with the features of all crates combined. Only NAT traversal's key
+/// exchange turns on this optional dependency, so it says nothing about the other users of `sha2`.
+const EDGE_OF_NAT_TRAVERSAL: [&str; 2] = ["crypto-common", "getrandom"];
+
 /// A package of the dependency graph with its normal dependencies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Package {
@@ -70,6 +74,9 @@ fn path_to<'a>(from: &'a Package, to: &str, graph: &BTreeMap<&'a str, &'a Packag
         for path in paths {
             let Some(package) = path.last().and_then(|last| graph.get(last)) else { continue };
             for next in &package.depends_on {
+                if [package.name.as_str(), next.as_str()] == EDGE_OF_NAT_TRAVERSAL {
+                    continue;
+                }
                 let mut path = path.clone();
                 path.push(next);
                 if next == to {
