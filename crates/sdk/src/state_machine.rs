@@ -65,10 +65,6 @@ pub trait StateMachine: Sized + Send + 'static {
     /// use [`StateReader::caller`] to decide what each client may read, and
     /// [`watch`](crate::TypedClient::watch) for live updates. This is not encryption: the replicas'
     /// operators still see everything.
-    ///
-    /// A Rust client adds a random value (a salt) to every request once `f + 1` replicas, one more
-    /// than the tolerated liars, have told it that the application is private. If it sends a
-    /// request earlier, hashes in other users' receipts may confirm a correct guess of its content.
     const PRIVATE: bool = true;
 
     /// Whether the typed client proves its key with queries and blob transfers. Set this to true

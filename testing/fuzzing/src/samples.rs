@@ -67,7 +67,7 @@ pub fn request(nonce: u64) -> Request {
     let query = Operation { query: true, ..own.clone() };
     let session = scheme(CLIENT);
     let operations = bounded_list(vec![own, others, query]);
-    let body = RequestBody { session: session.public_key(), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: session.public_key(), nonce: Nonce(nonce), salt: None, operations };
     sign_request(&session, &Domain::clients(&committee().cluster_id()), body)
 }
 

@@ -113,7 +113,7 @@ fn a_false_length_allocates_almost_nothing() {
 fn a_message_full_of_empty_operations_uses_proportional_memory() {
     let empty = Operation { author: None, query: false, payload: Blob::default() };
     let operations = BoundedVec::new(vec![empty; 1024]).unwrap();
-    let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(1), operations };
+    let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(1), salt: None, operations };
     let request = Request { body: body.into(), signature: Signature::default() };
     let relay = Message::Relay(BoundedVec::new(vec![request; 64]).unwrap());
     let bytes = encode(&relay);

@@ -133,7 +133,7 @@ impl Client {
         let payload = Blob::new(payload.to_vec()).unwrap_or_default();
         let operation = Operation { author: None, query: false, payload };
         let operations = BoundedVec::truncated(vec![operation]);
-        let body = RequestBody { session: self.key(), nonce: Nonce(nonce), operations };
+        let body = RequestBody { session: self.key(), nonce: Nonce(nonce), salt: None, operations };
         sign_request(&*self.scheme, &self.clients, body)
     }
 

@@ -122,8 +122,8 @@ impl Unconfirmed {
 
     /// U7: checks a request, and returns once it is on disk.
     pub(crate) async fn admit(&self, request: Request) -> Result<(), Refusal> {
-        if request.body.operations.len() != 1 || is_nested(&request) {
-            let hint = "sign each operation as a request of its own, in the flat form";
+        if request.body.operations.len() != 1 || request.body.salt.is_some() || is_nested(&request) {
+            let hint = "sign each operation as a request of its own, in the flat form and without a salt";
             return Err(Refusal::Invalid(ApiError::bad_input("the request must have one operation", hint)));
         }
         if self.store.lock().await.has(&request) {

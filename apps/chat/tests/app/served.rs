@@ -159,7 +159,7 @@ fn with_a_bad_signature_at(bad: u32, domain: &Domain) -> Request {
         operation
     });
     let operations = BoundedVec::new(operations.collect()).unwrap();
-    let body = RequestBody { session: session.public(), nonce: Nonce(1), operations };
+    let body = RequestBody { session: session.public(), nonce: Nonce(1), salt: None, operations };
     sign_request(&session.key, domain, body)
 }
 

@@ -132,8 +132,11 @@ impl Worker {
     fn sign_next(&mut self) -> Request {
         let session = self.key.public_key();
         let operations = BoundedVec::truncated(self.next_operations());
-        let request =
-            sign_request(&*self.key, &self.domain, RequestBody { session, nonce: self.nonce, operations });
+        let request = sign_request(
+            &*self.key,
+            &self.domain,
+            RequestBody { session, nonce: self.nonce, salt: None, operations },
+        );
         self.nonce = self.nonce.next();
         request
     }

@@ -20,7 +20,11 @@ fn verify(demo: &Demo, receipt: &str) -> Value {
 fn request(keys: &KeyPair, clients: &Domain, nonce: u64, operation: &ChatOperation) -> Request {
     let payload = Blob::new(operation.encode()).unwrap();
     let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
-    sign_request(keys, clients, RequestBody { session: keys.public_key(), nonce: Nonce(nonce), operations })
+    sign_request(
+        keys,
+        clients,
+        RequestBody { session: keys.public_key(), nonce: Nonce(nonce), salt: None, operations },
+    )
 }
 
 /// Where the stream shows a result of this kind first.

@@ -14,7 +14,7 @@ use outvote_session::{ClientConfig, CommitteeFile, Pool, SessionKey};
 use outvote_transport::{Connector, Transport};
 use outvote_types::{Nonce, Sequence};
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// The upper limit for the connection timeout. Thirty years is effectively forever, but does not
@@ -213,7 +213,7 @@ impl ClientBuilder {
         let tunables = session.map_or(tunables, |key| tunables.seeded_by(&key));
         let mut pool = Pool::new(&file.committee, Arc::new(Verifier::default()), tunables)?;
         pool.record_seen(seen);
-        pool.set_salt(random_salt());
+        pool.set_salt_seed(salt_seed());
         let (commands, command_receiver) = mpsc::unbounded_channel();
         let events = link::serve_all(&file, &connector);
         let committees = CommitteeHistory::new(file, connector);
@@ -228,14 +228,12 @@ impl ClientBuilder {
     }
 }
 
-/// Returns a value that no other client has. It need not be secret, so the time will do if the
-/// operating system provides no randomness.
-fn random_salt() -> [u8; 16] {
-    let mut salt = [0; 16];
-    if getrandom::fill(&mut salt).is_err() {
-        salt = UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos().to_le_bytes();
-    }
-    salt
+/// R16: returns a secret seed. There is no fallback, because a guessable seed would expose requests.
+#[expect(clippy::expect_used, reason = "TLS and Tokio cannot run without randomness either")]
+fn salt_seed() -> [u8; 32] {
+    let mut seed = [0; 32];
+    getrandom::fill(&mut seed).expect("the operating system provides random bytes");
+    seed
 }
 
 impl Client {

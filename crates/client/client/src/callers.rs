@@ -142,7 +142,6 @@ impl Driver {
             // The replica has ignored what was sent without a proof, so start over with it.
             self.pool.on_link(replica, false);
             self.pool.on_link(replica, true);
-            self.pool.on_private_replicas(self.links.iter().filter(|slot| slot.features.is_private).count());
         }
     }
 

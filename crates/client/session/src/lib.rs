@@ -26,7 +26,6 @@ mod next_nonce;
 mod pending;
 mod query;
 mod round_trip;
-mod salt;
 mod session_state;
 mod timers;
 

@@ -66,8 +66,6 @@ pub(crate) struct Pending {
     pub(crate) digest: Digest,
     /// Whether the request came from `Pool::submit_batch`.
     pub(crate) is_batch: bool,
-    /// R13: whether no other client with the same key can have sent the same request.
-    pub(crate) is_distinct: bool,
     /// The time at which the caller submitted or last retried the request.
     pub(crate) launched: Instant,
     /// The time at which the request is reported as pending.
@@ -127,7 +125,6 @@ impl Pending {
             request,
             digest,
             is_batch: false,
-            is_distinct: false,
             launched: never,
             deadline: never,
             broadcast_at: never,
@@ -295,12 +292,6 @@ impl Pending {
     /// Returns the block in which `weak` replicas agree that the request got its result.
     pub(crate) fn decided_at(&self, weak: usize) -> Option<Sequence> {
         self.tally.decision(weak).map(|decision| decision.block_result.sequence)
-    }
-
-    /// Returns true if `weak` replicas agree that this very request has used its nonce.
-    pub(crate) fn is_executed(&self, weak: usize) -> bool {
-        let is_end = |result: &OperationOutcome| result.kind.is_end(&result.answer);
-        self.tally.decision(weak).is_some_and(|decision| decision.results.iter().any(is_end))
     }
 
     /// Returns true if more than `liars` replicas disagree with the most common result.

@@ -10,7 +10,6 @@ use crate::pending::ReplicaSet;
 use crate::pool_reads::Reads;
 use crate::query::Query;
 use crate::round_trip::RoundTrip;
-use crate::salt::Unsalted;
 use crate::session_state::{SessionKey, SessionState};
 use crate::subscriptions::watches;
 use crate::timers::{Timer, Timers, after_ms};
@@ -39,10 +38,8 @@ pub struct Pool {
     pub(crate) queries: BTreeMap<u64, Query>,
     pub(crate) reads: Reads,
     pub(crate) round_trip: RoundTrip,
-    /// R13: the value that makes this pool's requests distinct.
-    salt: Option<[u8; 16]>,
-    /// R16: whether every request is salted, so that nobody can guess its digest.
-    salts_all: bool,
+    /// R13, R16: the secret from which the salts of this pool's requests are derived.
+    salt_seed: Option<[u8; 32]>,
     /// The replicas that the next [`Pool::drain`] asks for their lock, each with the ID of the
     /// latest query that needs it.
     pub(crate) lock_requests: BTreeMap<ReplicaId, u64>,
@@ -94,8 +91,7 @@ impl Pool {
             queries: BTreeMap::new(),
             reads: Reads::default(),
             round_trip: RoundTrip::default(),
-            salt: None,
-            salts_all: false,
+            salt_seed: None,
             lock_requests: BTreeMap::new(),
             locks_outstanding: BTreeMap::new(),
             receipt_requests: BTreeMap::new(),
@@ -122,15 +118,10 @@ impl Pool {
         self.busy_replicas.count() >= self.keyring().quorum().weak()
     }
 
-    /// R13: makes the requests that this pool signs differ from those of any other pool with the
-    /// same key, so that a conflict over a nonce is always reported. `salt` must be random.
-    pub const fn set_salt(&mut self, salt: [u8; 16]) {
-        self.salt = Some(salt);
-    }
-
-    /// R16: reports how many replicas have announced that the application is private.
-    pub fn on_private_replicas(&mut self, count: usize) {
-        self.salts_all |= count >= self.keyring().quorum().weak();
+    /// R13, R16: salts every request that this pool signs. It then differs from the requests of any
+    /// other pool, and nobody can guess its ID. `seed` must be random and secret.
+    pub const fn set_salt_seed(&mut self, seed: [u8; 32]) {
+        self.salt_seed = Some(seed);
     }
 
     /// Opens a session for `signer` and returns its public key. `next` is the nonce of its next
@@ -204,16 +195,10 @@ impl Pool {
         operations: Vec<Operation>,
     ) -> Result<RequestId, SubmitError> {
         let state = self.sessions.get_mut(session).ok_or(SubmitError::UnknownSession)?;
-        if self.salts_all {
-            state.unsalted = Unsalted::default();
-        }
         let domain = *self.verifier.keyring().client_domain();
-        let (request, is_distinct) =
-            state.sign(&domain, operations, self.tunables.in_flight, self.salt.as_ref())?;
+        let request = state.sign(&domain, operations, self.tunables.in_flight, self.salt_seed.as_ref())?;
         let request_id = RequestId { session: *session, nonce: request.body.nonce };
-        let pending = state.admit(request)?;
-        pending.is_distinct = is_distinct;
-        pending.is_reported_pending = false;
+        state.admit(request)?.is_reported_pending = false;
         self.launch(now, request_id);
         Ok(request_id)
     }

@@ -182,12 +182,8 @@ impl Pool {
 
     /// Removes a request that has an outcome, cancels its timer and updates the congestion window.
     fn remove_decided(&mut self, now: Instant, request_id: RequestId) -> Option<Pending> {
-        let weak = self.keyring().quorum().weak();
         let state = self.sessions.get_mut(&request_id.session)?;
         let pending = state.pending.remove(&request_id.nonce)?;
-        if pending.is_distinct && pending.is_executed(weak) {
-            state.unsalted.on_own_executed(request_id.nonce);
-        }
         self.outcome_lookups.remove(&request_id);
         self.busy_replicas.clear();
         // The outcome of a repeated request may belong to an earlier transmission.

@@ -3,12 +3,13 @@
 use crate::congestion_window::CongestionWindow;
 use crate::output::{Outcome, SubmitError};
 use crate::pending::{Pending, ReplicaSet};
-use crate::salt::{Unsalted, add_salt};
 use crate::timers::after_ms;
 use outvote_crypto::{Sign, sign_nested_request, sign_request};
 use outvote_types::disk_budget::has_query;
 use outvote_types::limits::{MAX_REQUEST_BYTES, NONCE_WINDOW};
-use outvote_types::{BoundedVec, Domain, Instant, Nonce, Operation, PublicKey, Request, RequestBody};
+use outvote_types::{
+    BoundedVec, Digest, Domain, Instant, Nonce, Operation, PublicKey, Request, RequestBody, SALT_BYTES,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -51,7 +52,6 @@ pub(crate) struct SessionState {
     /// P5: the nonce and the time of the latest outcome that arrived during congestion.
     advanced: Option<(Nonce, Instant)>,
     pub(crate) has_queue_timer: bool,
-    pub(crate) unsalted: Unsalted,
     /// In crash-tolerant mode, the replicas from which the pool has subscribed to this session's
     /// results.
     pub(crate) watched_by: ReplicaSet,
@@ -72,7 +72,6 @@ impl SessionState {
             window: CongestionWindow::default(),
             advanced: None,
             has_queue_timer: false,
-            unsalted: Unsalted::default(),
             watched_by: ReplicaSet::default(),
         }
     }
@@ -126,26 +125,30 @@ impl SessionState {
         Ok(nonce)
     }
 
-    /// Signs `operations` as a request with the next nonce. Also returns true if no other client
-    /// with this key can send the same request (R13).
+    /// Signs `operations` as a request with the next nonce.
     pub(crate) fn sign(
-        &mut self,
+        &self,
         domain: &Domain,
-        mut operations: Vec<Operation>,
+        operations: Vec<Operation>,
         in_flight: u64,
-        salt: Option<&[u8; 16]>,
-    ) -> Result<(Request, bool), SubmitError> {
+        salt_seed: Option<&[u8; 32]>,
+    ) -> Result<Request, SubmitError> {
         let nonce = self.room(in_flight)?;
         if operations.is_empty() {
             return Err(SubmitError::Empty);
         }
-        let is_distinct = self.unsalted.has(nonce)
-            || salt.is_some_and(|salt| add_salt(&*self.signer, domain, nonce, &mut operations, salt));
         let operations = BoundedVec::new(operations).ok_or(SubmitError::TooLarge)?;
-        let body = RequestBody { session: self.key, nonce, operations };
+        let salt = salt_seed.map(|seed| self.salt(seed, nonce));
+        let body = RequestBody { session: self.key, nonce, salt, operations };
         let sign =
             if body.operations.len() >= NESTED_OPERATIONS_MIN { sign_nested_request } else { sign_request };
-        Ok((sign(&*self.signer, domain, body), is_distinct))
+        Ok(sign(&*self.signer, domain, body))
+    }
+
+    /// R16: each request has its own salt, so a request that is shown to somebody exposes no other.
+    fn salt(&self, seed: &[u8; 32], nonce: Nonce) -> [u8; SALT_BYTES] {
+        let digest = Digest::of_parts(&[seed, &self.key.0, &nonce.0.to_le_bytes()]);
+        std::array::from_fn(|index| digest.0[index])
     }
 
     /// Adds a signed request to the session's requests in flight.

@@ -2,7 +2,7 @@
 
 use outvote_types::client::MAX_REQUESTS_PER_MESSAGE;
 use outvote_types::limits::MAX_OPERATIONS_PER_REQUEST;
-use outvote_types::{Nonce, PublicKey, Signature, nested};
+use outvote_types::{Nonce, PublicKey, SALT_BYTES, SALT_MARK, Signature, nested};
 
 /// The bytes of an operation's author: a key and a signature.
 const AUTHOR_BYTES: usize = 96;
@@ -43,8 +43,10 @@ impl RawRequest {
     fn first_of(bytes: &[u8]) -> Option<Self> {
         let (session, rest) = bytes.split_first_chunk()?;
         let (nonce, rest) = rest.split_first_chunk()?;
-        let (operations, mut rest) = split_length(rest)?;
-        let operations = operations & !(nested::MARK as usize);
+        let (marked, rest) = split_length(rest)?;
+        let salt_bytes = if marked & SALT_MARK as usize == 0 { 0 } else { SALT_BYTES };
+        let mut rest = rest.get(salt_bytes..)?;
+        let operations = marked & !((nested::MARK | SALT_MARK) as usize);
         // Decoding would reject the request too, but its size would first fill the window.
         if operations > MAX_OPERATIONS_PER_REQUEST {
             return None;

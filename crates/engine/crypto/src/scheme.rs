@@ -55,10 +55,10 @@ pub trait Sign {
     /// Returns the signer's public key.
     fn public_key(&self) -> PublicKey;
     /// Makes a valid signature on `bytes` that differs for each `salt`, and is always the same for
-    /// the same salt. Clients need this to tell their requests from those of another client with
-    /// the same key, and to keep strangers from confirming a guess of a private request.
+    /// the same salt. Only an outbox needs this, to tell its requests from those of another outbox
+    /// with the same key, and to keep strangers from confirming a guess of a private request.
     ///
-    /// Return `None` only if the signer cannot do this. Its requests then lack both protections.
+    /// Return `None` only if the signer cannot do this. Its outbox then lacks both protections.
     fn sign_salted(&self, bytes: &[u8; 65], salt: &[u8]) -> Option<Signature>;
 }
 

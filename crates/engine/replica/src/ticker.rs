@@ -73,5 +73,5 @@ impl Ticker {
 pub(crate) fn tick(session: PublicKey, first: Nonce, committed: Sequence) -> RequestBody {
     let nothing = Operation { author: None, query: false, payload: Blob::default() };
     let operations = BoundedVec::truncated(vec![nothing]);
-    RequestBody { session, nonce: first.plus(committed.0), operations }
+    RequestBody { session, nonce: first.plus(committed.0), salt: None, operations }
 }

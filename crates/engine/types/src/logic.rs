@@ -97,7 +97,12 @@ impl Declaration {
         payload.extend(self.is_adoption.then_some(ADOPTION));
         let payload = Blob::new(payload).unwrap_or_default();
         let operations = BoundedVec::truncated(vec![Operation { author: None, query: false, payload }]);
-        RequestBody { session, nonce: first_nonce(self.needs_state).plus(made.after.0), operations }
+        RequestBody {
+            session,
+            nonce: first_nonce(self.needs_state).plus(made.after.0),
+            salt: None,
+            operations,
+        }
     }
 
     /// Returns the declaration in `request`, and when it was made. Any client can send such a

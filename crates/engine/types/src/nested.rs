@@ -20,8 +20,7 @@ use crate::request::{Operation, Request, RequestBody};
 use crate::signing::PublicKey;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
-use borsh::io::{Error, ErrorKind, Read, Result, Write};
-use borsh::{BorshDeserialize, BorshSerialize};
+use borsh::io::{Read, Result, Write};
 
 /// The bit that marks the nested form in a request's encoded number of operations.
 pub const MARK: u32 = 1 << 31;
@@ -69,19 +68,13 @@ pub fn signed_digest(body: &Hashed<RequestBody>) -> Digest {
 
 /// Encodes a request's body together with its form.
 pub(crate) fn write_body<W: Write>(body: &Hashed<RequestBody>, writer: &mut W) -> Result<()> {
-    let count = u32::try_from(body.operations.len()).map_err(|_| ErrorKind::InvalidInput)?;
-    let mark = if body.version() == EngineRules::V2 { MARK } else { 0 };
-    (body.session, body.nonce, count | mark).serialize(writer)?;
-    body.operations.iter().try_for_each(|operation| operation.serialize(writer))
+    body.write_marked(if body.version() == EngineRules::V2 { MARK } else { 0 }, writer)
 }
 
 /// Decodes the output of `write_body`.
 pub(crate) fn read_body<R: Read>(reader: &mut R) -> Result<Hashed<RequestBody>> {
-    let (session, nonce, marked) = <(PublicKey, Nonce, u32)>::deserialize_reader(reader)?;
-    let count = usize::try_from(marked & !MARK).ok().filter(|count| *count <= MAX_OPERATIONS_PER_REQUEST);
-    let count = count.ok_or_else(|| Error::new(ErrorKind::InvalidData, "a length exceeds its bound"))?;
-    let body = RequestBody { session, nonce, operations: BoundedVec::read_items(count, reader)? };
-    Ok(if marked & MARK == 0 { Hashed::new(body) } else { hashed(body) })
+    let (body, is_nested) = RequestBody::read_marked(MARK, reader)?;
+    Ok(if is_nested { hashed(body) } else { Hashed::new(body) })
 }
 
 /// Hashes an operation. `author` is `None` if it is the session's key. The request's ID keeps the

@@ -8,7 +8,13 @@ use crate::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST};
 use crate::nested;
 use crate::signing::{Domain, Kind, PublicKey, Signature};
 use alloc::boxed::Box;
+use borsh::io::{Error, ErrorKind, Read, Result, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
+
+/// The size of a request's salt.
+pub const SALT_BYTES: usize = 16;
+/// M19: the bit in a request's encoded number of operations that says that a salt follows.
+pub const SALT_MARK: u32 = 1 << 30;
 
 /// An author's signature on a single operation that is submitted through someone else's session.
 ///
@@ -61,12 +67,15 @@ impl Operation {
 }
 
 /// The signed part of a request.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestBody {
     /// The session key, which signs the request.
     pub session: PublicKey,
     /// The request's number within its session. Nonces start at 1 and have no gaps.
     pub nonce: Nonce,
+    /// Random bytes that only affect the request's ID (M19). They make it differ from the ID of an
+    /// equal request (R13), and keep strangers from confirming a guess of the operations (R16).
+    pub salt: Option<[u8; SALT_BYTES]>,
     /// The operations, in execution order. There must be at least one.
     pub operations: BoundedVec<Operation, MAX_OPERATIONS_PER_REQUEST>,
 }
@@ -77,12 +86,52 @@ impl RequestBody {
     pub fn digest(&self) -> Digest {
         Digest::of_canonical(self)
     }
+
+    /// Encodes the body, and sets the bits of `mark` in its number of operations.
+    pub(crate) fn write_marked<W: Write>(&self, mark: u32, writer: &mut W) -> Result<()> {
+        let count = u32::try_from(self.operations.len()).map_err(|_| ErrorKind::InvalidInput)?;
+        let salt_mark = if self.salt.is_some() { SALT_MARK } else { 0 };
+        (self.session, self.nonce, count | salt_mark | mark).serialize(writer)?;
+        if let Some(salt) = &self.salt {
+            writer.write_all(salt)?;
+        }
+        self.operations.iter().try_for_each(|operation| operation.serialize(writer))
+    }
+
+    /// Decodes a body whose number of operations may have the bit `mark`. Also returns true if it
+    /// has that bit.
+    pub(crate) fn read_marked<R: Read>(mark: u32, reader: &mut R) -> Result<(Self, bool)> {
+        let (session, nonce, marked) = <(PublicKey, Nonce, u32)>::deserialize_reader(reader)?;
+        let count = usize::try_from(marked & !(mark | SALT_MARK))
+            .ok()
+            .filter(|count| *count <= MAX_OPERATIONS_PER_REQUEST)
+            .ok_or_else(|| Error::new(ErrorKind::InvalidData, "a length exceeds its bound"))?;
+        let salt = if marked & SALT_MARK == 0 {
+            None
+        } else {
+            Some(<[u8; SALT_BYTES]>::deserialize_reader(reader)?)
+        };
+        let operations = BoundedVec::read_items(count, reader)?;
+        Ok((Self { session, nonce, salt, operations }, marked & mark != 0))
+    }
+}
+
+impl BorshSerialize for RequestBody {
+    fn serialize<W: Write>(&self, writer: &mut W) -> Result<()> {
+        self.write_marked(0, writer)
+    }
+}
+
+impl BorshDeserialize for RequestBody {
+    fn deserialize_reader<R: Read>(reader: &mut R) -> Result<Self> {
+        Self::read_marked(0, reader).map(|(body, _)| body)
+    }
 }
 
 /// A client's signed request, which contains one or more operations.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Request {
-    /// The session key, nonce and operations.
+    /// The session key, nonce, salt and operations.
     #[borsh(serialize_with = "nested::write_body", deserialize_with = "nested::read_body")]
     pub body: Hashed<RequestBody>,
     /// The session key's signature on the body, made with [`Kind::Request`] in the client signing
@@ -120,6 +169,6 @@ impl Request {
             .iter()
             .map(|o| 6 + o.payload.len() + o.author.as_ref().map_or(0, |_| 96))
             .sum();
-        64 + 32 + 8 + 4 + operations
+        64 + 32 + 8 + 4 + self.body.salt.map_or(0, |_| SALT_BYTES) + operations
     }
 }

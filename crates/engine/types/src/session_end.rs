@@ -15,7 +15,7 @@ const MARK: &[u8] = b"outvote/end-of-session/1";
 pub fn request(session: PublicKey) -> RequestBody {
     let payload = Blob::new(MARK.to_vec()).unwrap_or_default();
     let operations = BoundedVec::truncated(vec![Operation { author: None, query: false, payload }]);
-    RequestBody { session, nonce: NONCE, operations }
+    RequestBody { session, nonce: NONCE, salt: None, operations }
 }
 
 /// Returns true if `body` ends its session.

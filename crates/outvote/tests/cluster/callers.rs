@@ -44,7 +44,7 @@ fn request(cluster: &Cluster, key: &KeyPair, nonce: u64, command: &Command) -> R
     sign_request(
         key,
         &domain(cluster),
-        RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations },
+        RequestBody { session: key.public_key(), nonce: Nonce(nonce), salt: None, operations },
     )
 }
 
@@ -210,6 +210,34 @@ async fn only_a_connection_that_has_proven_the_key_gets_results_for_an_unverifie
     cluster.stop().await;
 }
 
+// E3, E4, E5, M19
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_salted_request_runs_once_and_another_salt_cannot_reuse_its_nonce() {
+    let cluster = Cluster::start(4, || Messenger.into_application()).await.unwrap();
+    let user = key();
+    let friend = key().public_key();
+    let signed = |nonce, salt| {
+        let plain = request(&cluster, &user, nonce, &Command::Send(friend, SECRET.into()));
+        sign_request(&*user, &domain(&cluster), RequestBody { salt, ..RequestBody::clone(&plain.body) })
+    };
+    let client = connect(cluster.committee(), &user).await;
+    let send = async |request| {
+        let submission = client.untyped().start_signed(request);
+        settled(client.untyped(), submission.finished().await.unwrap()).await.outcome
+    };
+    // The second request is sent first, so that the replicas may have to hold it in their state.
+    let (second, first) = tokio::join!(send(signed(2, Some([1; 16]))), send(signed(1, None)));
+    for outcome in [first, second, send(signed(2, Some([1; 16]))).await] {
+        assert!(matches!(outcome, Outcome::Committed(_)), "{outcome:?}");
+    }
+    for salt in [None, Some([2; 16])] {
+        let outcome = send(signed(2, salt)).await;
+        assert!(matches!(&outcome, Outcome::Rejected(why) if why.code == "nonce-reused"), "{outcome:?}");
+    }
+    assert_eq!(client.query_latest(Query::With(friend)).await.unwrap(), [SECRET; 2]);
+    cluster.stop().await;
+}
+
 /// The placeholder for a key that signs in a browser.
 struct Elsewhere(PublicKey);
 
@@ -321,19 +349,15 @@ async fn only_a_files_owner_transfers_it_and_every_private_request_is_salted() {
         assert!(matches!(eve.download_blob(id, || Query::Time).size().await, Err(BlobError::Denied)));
     }
 
-    // A public application's client stops salting after one window of nonces.
-    let window = outvote_types::limits::NONCE_WINDOW;
+    // A guess of the whole request lacks the salt.
     let command = Command::Send(PublicKey([9; 32]), "yes".into());
     let key = key();
     let ben = connect(cluster.committee(), &key).await;
-    let operations = request(&cluster, &key, 1, &command).body.operations.to_vec();
-    let started: Vec<_> = (0..window).map(|_| ben.untyped().start(operations.clone())).collect();
-    for submission in started {
-        settled(ben.untyped(), submission.finished().await.unwrap()).await;
-    }
-    let last = settled(ben.untyped(), ben.untyped().start(operations).finished().await.unwrap()).await;
-    let Outcome::Committed(last) = last.outcome else { panic!("{last:?}") };
-    assert_ne!(last.request, request(&cluster, &key, window + 1, &command).digest());
+    let guess = request(&cluster, &key, 1, &command);
+    let submission = ben.untyped().start(guess.body.operations.to_vec());
+    let sent = settled(ben.untyped(), submission.finished().await.unwrap()).await;
+    let Outcome::Committed(sent) = sent.outcome else { panic!("{sent:?}") };
+    assert_ne!(sent.request, guess.digest());
     cluster.stop().await;
 }
 

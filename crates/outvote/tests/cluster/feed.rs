@@ -202,7 +202,7 @@ async fn a_concealed_command_that_has_waited_for_an_earlier_one_is_delivered_onc
     for (nonce, text) in [(2, "second"), (1, "first")] {
         let payload = Blob::new(text.to_string().to_bytes().unwrap()).unwrap();
         let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
-        let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations };
+        let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), salt: None, operations };
         assert!(
             say(
                 &mut writer,

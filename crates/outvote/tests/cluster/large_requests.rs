@@ -22,7 +22,8 @@ impl RawClient {
         let operation =
             Operation { author: None, query: false, payload: Blob::new(vec![0; 60_000]).unwrap() };
         let operations = BoundedVec::new(vec![operation; operations]).unwrap();
-        let body = RequestBody { session: self.key.public_key(), nonce: Nonce(nonce), operations };
+        let body =
+            RequestBody { session: self.key.public_key(), nonce: Nonce(nonce), salt: None, operations };
         let domain = Domain::clients(&cluster.committee().committee.cluster_id());
         let requests = vec![sign_request(&self.key, &domain, body)];
         assert!(say(&mut self.writer, &ToReplica::Submit(BoundedVec::new(requests).unwrap())).await);

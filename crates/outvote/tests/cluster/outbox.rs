@@ -133,7 +133,7 @@ async fn two_outboxes_with_one_key_lose_no_request_and_an_older_file_repeats_non
     let key = KeyPair::from_seed([7; 32]);
     let operation = Operation { author: None, query: false, payload: Blob::new(vec![b'b']).unwrap() };
     let operations = BoundedVec::truncated(vec![operation]);
-    let body = RequestBody { session: key.public_key(), nonce: Nonce(3), operations };
+    let body = RequestBody { session: key.public_key(), nonce: Nonce(3), salt: None, operations };
     let domain = Domain::clients(&cluster.committee().committee.cluster_id());
     let request = sign_request(&key, &domain, body);
     let earlier = clients[1].open(Arc::new(key), None).await.unwrap();

@@ -50,7 +50,7 @@ impl Application for Vault {
 fn ordered_query(cluster: &Cluster, key: &KeyPair, nonce: u64) -> Request {
     let query = Operation { author: None, query: true, payload: Blob::new(PASSWORD.to_vec()).unwrap() };
     let operations = BoundedVec::truncated(vec![query]);
-    let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), salt: None, operations };
     sign_request(key, &Domain::clients(&cluster.committee().committee.cluster_id()), body)
 }
 

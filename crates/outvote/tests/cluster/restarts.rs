@@ -19,7 +19,7 @@ const LAST: ReplicaId = ReplicaId(3);
 pub(crate) fn request(cluster: &Cluster, key: &KeyPair, nonce: u64, payload: &[u8]) -> Request {
     let payload = Blob::new(payload.to_vec()).unwrap();
     let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
-    let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), salt: None, operations };
     sign_request(key, &Domain::clients(&cluster.committee().committee.cluster_id()), body)
 }
 

@@ -34,7 +34,7 @@ async fn three(folder: &Path) -> Arc<KeyPair> {
 fn first_request(counter: &RunningNode, keys: &KeyPair) -> outvote_types::Request {
     let up = Operation { author: None, query: false, payload: Blob::new(b"up".to_vec()).unwrap() };
     let operations = BoundedVec::new(vec![up]).unwrap();
-    let body = RequestBody { session: keys.public_key(), nonce: Nonce(1), operations };
+    let body = RequestBody { session: keys.public_key(), nonce: Nonce(1), salt: None, operations };
     sign_request(keys, &Domain::clients(&counter.handle().committee().committee.cluster_id()), body)
 }
 

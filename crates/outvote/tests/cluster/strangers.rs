@@ -79,7 +79,7 @@ async fn is_admitted_from(
 ) -> bool {
     let operation = Operation { author: None, query: false, payload: Blob::new(payload.to_vec()).unwrap() };
     let operations = BoundedVec::truncated(vec![operation; 8]);
-    let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), salt: None, operations };
     let request = sign_request(key, &Domain::clients(&cluster.committee().committee.cluster_id()), body);
     let (mut reader, mut writer) = connect_to(cluster, ReplicaId(replica)).await;
     assert!(say(&mut writer, &ToReplica::Watch(BoundedVec::truncated(vec![key.public_key()]))).await);

@@ -63,7 +63,7 @@ async fn a_bad_signature_is_reported_and_closes_only_its_own_connection() {
     let session = KeyPair::generate().expect("random").public_key();
     let payload = Blob::new(b"forged".to_vec()).unwrap();
     let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
-    let body = RequestBody { session, nonce: Nonce(1), operations };
+    let body = RequestBody { session, nonce: Nonce(1), salt: None, operations };
     let forged = Request { body: body.into(), signature: Signature([7; 64]) };
     let begun = Instant::now();
     assert!(say(&mut writer, &ToReplica::Submit(BoundedVec::new(vec![forged]).unwrap())).await);

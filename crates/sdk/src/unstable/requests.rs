@@ -15,7 +15,7 @@
 //! let ada = KeyPair::from_seed([1; 32]);
 //! let payload = Blob::new(b"add 1".to_vec()).unwrap();
 //! let operations = BoundedVec::truncated(vec![Operation { author: None, query: false, payload }]);
-//! let body = RequestBody { session: ada.public_key(), nonce: Nonce(1), operations };
+//! let body = RequestBody { session: ada.public_key(), nonce: Nonce(1), salt: None, operations };
 //! assert!(has_valid_signatures(&sign_request(&ada, &clients, body), &clients));
 //! ```
 //!

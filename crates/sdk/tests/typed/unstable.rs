@@ -41,7 +41,7 @@ fn committee() -> Committee {
 
 fn body(nonce: u64, operation: Operation) -> RequestBody {
     let operations = BoundedVec::truncated(vec![operation]);
-    RequestBody { session: key(9).public_key(), nonce: Nonce(nonce), operations }
+    RequestBody { session: key(9).public_key(), nonce: Nonce(nonce), salt: None, operations }
 }
 
 fn operation(payload: &[u8]) -> Operation {

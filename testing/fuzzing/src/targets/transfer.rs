@@ -37,7 +37,7 @@ fn block(sequence: u64, parent: Digest) -> Block {
         Operation { author: None, query: false, payload: samples::blob(&operation.encode()) }
     };
     let operations = samples::bounded_list((sequence * 100..sequence * 100 + 30).map(put).collect());
-    let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(sequence), operations };
+    let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(sequence), salt: None, operations };
     let requests =
         samples::bounded_list(vec![Request { body: body.into(), signature: Signature::default() }]);
     let batch = Hashed::new(Batch { requests, ..(*samples::batch()).clone() });

@@ -86,7 +86,7 @@ fn requests(committee: &Committee, client: u64, count: u64) -> Vec<Verified<Requ
     let signed = (1..=count).map(|nonce| {
         let payload = Blob::new(format!("{client}/{nonce}").into_bytes()).unwrap_or_default();
         let operations = BoundedVec::truncated(vec![Operation { author: None, query: false, payload }]);
-        let body = RequestBody { session: scheme.public_key(), nonce: Nonce(nonce), operations };
+        let body = RequestBody { session: scheme.public_key(), nonce: Nonce(nonce), salt: None, operations };
         sign_request(&*scheme, &domain, body)
     });
     let checker = RequestChecker::new(committee.clone(), Arc::clone(&scheme));

@@ -137,7 +137,7 @@ fn signed_requests(load: Load, sign: Sign, committee: &Committee) -> Vec<Vec<Req
             Operation { author: None, query: false, payload }
         };
         let operations = BoundedVec::truncated((0..load.operations_per_request).map(operation).collect());
-        let body = RequestBody { session: client.public_key(), nonce: Nonce(nonce), operations };
+        let body = RequestBody { session: client.public_key(), nonce: Nonce(nonce), salt: None, operations };
         sign(client, &domain, body)
     };
     (1..=load.rounds).map(|nonce| clients.iter().map(|client| request(client, nonce)).collect()).collect()

@@ -106,7 +106,7 @@ mod tests {
         sign_request(
             &keys,
             &clients(),
-            RequestBody { session: keys.public_key(), nonce: Nonce(nonce), operations },
+            RequestBody { session: keys.public_key(), nonce: Nonce(nonce), salt: None, operations },
         )
     }
 

@@ -372,6 +372,7 @@ fn every_multi_operation_request_fits_the_limit_and_is_signed_by_its_authors() {
         let body = RequestBody {
             session: PublicKey::default(),
             nonce,
+            salt: None,
             operations: outvote::protocol::BoundedVec::new(operations).unwrap(),
         };
         let request: Request = outvote::keys::sign_request(&ordering, &domain, body);

@@ -299,7 +299,7 @@ impl Person {
         let payloads = payloads.into_iter().map(|payload| Blob::new(payload).unwrap());
         let operations = payloads.map(|payload| Operation { author: None, query: false, payload }).collect();
         let operations = BoundedVec::new(operations).unwrap();
-        let body = RequestBody { session: self.public(), nonce: Nonce(self.nonce), operations };
+        let body = RequestBody { session: self.public(), nonce: Nonce(self.nonce), salt: None, operations };
         let domain = Domain::clients(&cluster.committee.committee.cluster_id());
         sign_request(&self.key, &domain, body)
     }
@@ -313,7 +313,7 @@ impl Person {
         let plain = Operation { author: None, query: false, payload: Blob::new(operation.encode()).unwrap() };
         let author = Some(Box::new(sign_author(author, &domain, &session, nonce, 0, &plain)));
         let operations = BoundedVec::new(vec![Operation { author, ..plain }]).unwrap();
-        sign_request(&self.key, &domain, RequestBody { session, nonce, operations })
+        sign_request(&self.key, &domain, RequestBody { session, nonce, salt: None, operations })
     }
 
     /// Signs the operation, hands it to one replica and gives its whole answer.

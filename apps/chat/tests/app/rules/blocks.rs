@@ -13,7 +13,7 @@ use outvote_sdk::{Answer, Digest, PublicKey};
 
 fn request(who: u8, nonce: u64, operations: Vec<Operation>) -> Request {
     let operations = BoundedVec::new(operations).unwrap();
-    let body = RequestBody { session: PublicKey([who; 32]), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: PublicKey([who; 32]), nonce: Nonce(nonce), salt: None, operations };
     Request { body: body.into(), signature: Signature::default() }
 }
 

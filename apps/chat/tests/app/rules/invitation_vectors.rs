@@ -37,7 +37,7 @@ fn invitations_match_the_test_vectors() {
     let author = sign_author(&ticket, &clients, &kim.public_key(), Nonce(4), 0, &operation);
     operation.author = Some(Box::new(author));
     let operations = BoundedVec::new(vec![operation]).unwrap();
-    let body = RequestBody { session: kim.public_key(), nonce: Nonce(4), operations };
+    let body = RequestBody { session: kim.public_key(), nonce: Nonce(4), salt: None, operations };
     let request = sign_request(&kim, &clients, body);
     let invitation = Invitation { cluster: Digest([0xa5; 32]), ticket, inviter: PublicKey([0xff; 32]) };
     let made = json!({

@@ -28,7 +28,7 @@ fn signed_by(ticket: &KeyPair, cluster: &Cluster, who: &Person, operation: &Oper
 async fn hand_in(cluster: &Cluster, who: &Person, mut operation: Operation, author: Author) -> Value {
     operation.author = Some(author.into());
     let operations = BoundedVec::new(vec![operation]).unwrap();
-    let body = RequestBody { session: who.public(), nonce: Nonce(1), operations };
+    let body = RequestBody { session: who.public(), nonce: Nonce(1), salt: None, operations };
     let request = submission(&sign_request(&who.key, &domain(cluster), body));
     cluster.post(1, "/api/v1/submit", &request).await.json()
 }

@@ -23,7 +23,7 @@ pub(super) fn request(targets: &Targets, key: &KeyPair, nonce: u64, story: u8) -
     sign_request(
         key,
         &targets.domain,
-        RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations },
+        RequestBody { session: key.public_key(), nonce: Nonce(nonce), salt: None, operations },
     )
 }
 

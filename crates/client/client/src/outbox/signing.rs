@@ -45,7 +45,8 @@ impl Outbox {
         let signed = if request.id & SALTED == 0 {
             author.map(|author| sign_author(&author, &domain, &session, nonce, 0, &operation))
         } else {
-            // R13: an outbox with another file may hold the same operation under the same nonce.
+            // R13: an outbox with another file may hold the same operation under the same nonce. The
+            // salt is in a signature, because every release must sign a stored request alike.
             let author: &dyn Sign = match &author {
                 Some(author) => author,
                 None => &**signer,
@@ -53,7 +54,8 @@ impl Outbox {
             sign_author_salted(author, &domain, &session, nonce, 0, &operation, &request.id.to_le_bytes())
         };
         operation.author = signed.map(Box::new);
-        let body = RequestBody { session, nonce, operations: BoundedVec::truncated(vec![operation]) };
+        let body =
+            RequestBody { session, nonce, salt: None, operations: BoundedVec::truncated(vec![operation]) };
         sign_request(&**signer, &domain, body)
     }
 }

@@ -24,6 +24,7 @@ fn example() -> (Cluster, Receipt) {
     let body = RequestBody {
         session: session.public_key(),
         nonce: Nonce(7),
+        salt: None,
         operations: BoundedVec::new(vec![operation("first"), signed]).unwrap(),
     };
     let envelope = outvote_crypto::sign_request(&session, &domain, body);

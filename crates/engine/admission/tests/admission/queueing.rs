@@ -48,16 +48,26 @@ fn a_message_is_split_exactly_as_it_was_encoded() {
     let author = Some(Box::new(Author { key: key(2), signature: Signature([3; 64]) }));
     let command = Operation { author, query: false, payload: Blob::new(vec![7; 9]).unwrap() };
     let query = Operation { author: None, query: true, payload: Blob::default() };
-    let body = |last| RequestBody {
+    let body = |salt, last| RequestBody {
         session: key(1),
         nonce: Nonce(300),
+        salt,
         operations: BoundedVec::truncated(vec![command.clone(), last]),
     };
-    let requests = [nested::hashed(body(command.clone())), Hashed::new(body(query))]
-        .map(|body| Request { body, signature: Signature([1; 64]) });
+    let salt = Some([5; 16]);
+    let requests = [
+        nested::hashed(body(None, command.clone())),
+        nested::hashed(body(salt, command.clone())),
+        Hashed::new(body(None, query.clone())),
+        Hashed::new(body(salt, query)),
+    ]
+    .map(|body| Request { body, signature: Signature([1; 64]) });
     let message = encode(&ToReplica::Submit(BoundedVec::truncated(requests.to_vec())));
-    let expected =
-        [0, 1].map(|index| RawRequest { operations: 2, bytes: encode(&requests[index]), ..raw((1, 300)) });
+    let expected = [0, 1, 2, 3].map(|index| RawRequest {
+        operations: 2,
+        bytes: encode(&requests[index]),
+        ..raw((1, 300))
+    });
     assert_eq!(RawRequest::split(&message).unwrap(), expected);
     assert!((0..message.len()).all(|length| RawRequest::split(&message[..length]).is_none()));
     assert!(RawRequest::split(&[message, vec![0]].concat()).is_none());

@@ -66,7 +66,7 @@ impl World {
         let author = sign_author(&key(77), &self.clients(), &session, Nonce(nonce), 1, &authored);
         authored.author = Some(author.into());
         let operations = BoundedVec::new(vec![operation, authored]).unwrap();
-        let body = RequestBody { session, nonce: Nonce(nonce), operations };
+        let body = RequestBody { session, nonce: Nonce(nonce), salt: None, operations };
         sign_request(&key(client), &self.clients(), body)
     }
 

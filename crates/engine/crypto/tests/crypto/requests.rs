@@ -127,7 +127,7 @@ fn the_request_size_limit_is_exact() {
         let mut operations = vec![operation(limits::MAX_OPERATION_BYTES); 15];
         operations.push(operation(last));
         let operations = BoundedVec::new(operations).unwrap();
-        let body = RequestBody { session: key(9).public_key(), nonce: Nonce(1), operations };
+        let body = RequestBody { session: key(9).public_key(), nonce: Nonce(1), salt: None, operations };
         sign_request(&key(9), &world.clients(), body)
     };
     let room = limits::MAX_REQUEST_BYTES - request(0).encoded_bytes();

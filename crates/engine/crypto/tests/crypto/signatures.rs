@@ -121,7 +121,8 @@ fn the_latest_headers_stay_cached_after_their_signatures_are_evicted() {
     let operation = Operation { author: Some(author.into()), query: false, payload: Blob::default() };
     let operations = BoundedVec::new(vec![operation; limits::MAX_OPERATIONS_PER_REQUEST]).unwrap();
     for nonce in (1..).map(Nonce).take(SIGNATURE_CACHE_MAX / limits::MAX_OPERATIONS_PER_REQUEST) {
-        let body = RequestBody { session: key(1).public_key(), nonce, operations: operations.clone() };
+        let body =
+            RequestBody { session: key(1).public_key(), nonce, salt: None, operations: operations.clone() };
         let request = Request { body: body.into(), signature: Signature::default() };
         checker.remember(&Checker::own_request(request));
     }

@@ -151,6 +151,7 @@ fn longest_request(client: u8) -> Request {
     let body = RequestBody {
         session: PublicKey([client; 32]),
         nonce: Nonce(1),
+        salt: None,
         operations: BoundedVec::truncated(operations.collect()),
     };
     let request = Request { body: body.into(), signature: Signature::default() };

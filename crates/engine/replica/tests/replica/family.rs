@@ -82,7 +82,7 @@ impl Family {
         let payload = Blob::new(payload.to_vec()).unwrap();
         let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
         let key = keys(client, 3);
-        let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations };
+        let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), salt: None, operations };
         sign_request(&key, &Domain::clients(&self.committee.cluster_id()), body)
     }
 

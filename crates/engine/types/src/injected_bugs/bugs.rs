@@ -79,7 +79,8 @@ bugs! {
     ProposesOwnClock: "N3", "A leader whose clock stepped back proposes timestamps before the parent's";
     OpenSlotTolerated: "V3", "A slot that never gets its certificate does not time out";
     RelaysToLastLeader: "P1", "Requests are relayed to the previous view's leader";
-    // Bugs in membership changes (`crates/engine/types`, `crates/engine/crypto` and `crates/engine/protocol`).
+    // Bugs in membership changes (`crates/engine/types`, `crates/engine/crypto` and
+    // `crates/engine/protocol`).
     EndsOnPrepares: "H10", "A quorum of PREPAREs for a change ends the epoch";
     ProofOneCommitShort: "H10", "An epoch change proof is accepted with one COMMIT too few";
     CommitsAboveFinalBlock: "H9", "Blocks after the epoch's final block are executed";

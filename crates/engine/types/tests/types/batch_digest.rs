@@ -10,7 +10,7 @@ use outvote_types::{
 fn batch(payload: &[u8], signature: u8) -> Batch {
     let operation = Operation { author: None, query: false, payload: Blob::new(payload.to_vec()).unwrap() };
     let operations = BoundedVec::truncated(vec![operation]);
-    let body = RequestBody { session: PublicKey([7; 32]), nonce: Nonce(1), operations };
+    let body = RequestBody { session: PublicKey([7; 32]), nonce: Nonce(1), salt: None, operations };
     let request = Request { body: body.into(), signature: Signature([signature; 64]) };
     Batch { author: ReplicaId(2), lane_sequence: 3, requests: BoundedVec::truncated(vec![request]) }
 }

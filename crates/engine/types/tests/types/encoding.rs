@@ -46,7 +46,7 @@ fn every_word_of_a_client() -> Vec<ToReplica> {
         payload: Blob::new(b"hello".to_vec()).unwrap(),
     };
     let operations = BoundedVec::new(vec![operation]).unwrap();
-    let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(7), operations };
+    let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(7), salt: None, operations };
     let request = Request { body: body.into(), signature: Signature([2; 64]) };
     let session = PublicKey([1; 32]);
     let nonce = Nonce(7);

@@ -313,7 +313,7 @@ fn a_block_holds_no_more_operations_than_a_replica_keeps_results() {
     let request = |operations: usize| {
         let nothing = Operation { author: None, query: false, payload: Blob::default() };
         let operations = BoundedVec::truncated(vec![nothing; operations]);
-        let body = RequestBody { session: PublicKey([7; 32]), nonce: Nonce(1), operations };
+        let body = RequestBody { session: PublicKey([7; 32]), nonce: Nonce(1), salt: None, operations };
         Request { body: body.into(), signature: Signature::default() }
     };
     let is_consistent = |rest: usize| {

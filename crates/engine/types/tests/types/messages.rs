@@ -17,7 +17,7 @@ fn quorum() -> Quorum {
 fn request(nonce: u64, signature: u8) -> Request {
     let operation = Operation { author: None, query: false, payload: Blob::new(b"hello".to_vec()).unwrap() };
     let operations = BoundedVec::new(vec![operation.clone(), operation]).unwrap();
-    let body = RequestBody { session: PublicKey([7; 32]), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: PublicKey([7; 32]), nonce: Nonce(nonce), salt: None, operations };
     Request { body: body.into(), signature: Signature([signature; 64]) }
 }
 
@@ -203,7 +203,7 @@ fn batch_of(lane_sequence: u64, bytes: usize) -> Batch {
             payload: Blob::new(vec![0; bytes]).unwrap(),
         });
         let operations = BoundedVec::truncated(operations.to_vec());
-        let body = RequestBody { session: PublicKey([7; 32]), nonce: Nonce(1), operations };
+        let body = RequestBody { session: PublicKey([7; 32]), nonce: Nonce(1), salt: None, operations };
         let request = Request { body: body.into(), signature: Signature::default() };
         Batch { author: ReplicaId(0), lane_sequence, requests: BoundedVec::truncated(vec![request]) }
     };
@@ -254,9 +254,9 @@ fn a_checkpoint_is_due_after_enough_blocks_or_bytes() {
 #[test]
 fn a_request_contains_no_timestamp() {
     let Request { body, signature } = request(1, 1);
-    let RequestBody { session, nonce, operations } = (*body).clone();
+    let RequestBody { session, nonce, salt, operations } = (*body).clone();
     let Operation { author, query, payload } = operations[0].clone();
-    assert!(author.is_none() && !query && nonce == Nonce(1));
+    assert!(salt.is_none() && author.is_none() && !query && nonce == Nonce(1));
     let parts = [session.0.len() + 8 + signature.0.len(), 4 + operations.len() * (1 + 1 + 4 + payload.len())];
     let whole = encode(&Request { body, signature });
     assert_eq!(whole.len(), parts.iter().sum::<usize>(), "no byte is left for a clock");

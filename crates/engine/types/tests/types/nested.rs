@@ -16,7 +16,7 @@ fn body(nonce: u64, count: usize) -> RequestBody {
         Operation { author, query: index % 5 == 4, payload: Blob::new(index.to_string().into()).unwrap() }
     };
     let operations = BoundedVec::new((0..count).map(operation).collect()).unwrap();
-    RequestBody { session: SESSION, nonce: Nonce(nonce), operations }
+    RequestBody { session: SESSION, nonce: Nonce(nonce), salt: None, operations }
 }
 
 fn flat(nonce: u64, count: usize) -> Request {
@@ -68,9 +68,34 @@ fn the_encoding_keeps_the_form_and_older_programs_read_only_the_flat_one() {
         );
         assert_eq!(decode::<(RequestBody, Signature)>(&bytes).is_err(), is_nested);
     }
-    for count in [1025, nested::MARK | 1025, 1 << 30, u32::MAX] {
+    for count in [1025, nested::MARK | 1025, SALT_MARK | 1025, 1 << 29, u32::MAX] {
         let error = decode::<Request>(&encode(&(SESSION, Nonce(1), count))).unwrap_err();
         assert!(error.reason.contains("bound"), "{error}");
+    }
+}
+
+/// M19
+#[test]
+fn a_salt_follows_the_count_and_changes_the_id_and_the_leaves_of_both_forms() {
+    let plain = encode(&body(1, 5));
+    let salted = |byte| RequestBody { salt: Some([byte; SALT_BYTES]), ..body(1, 5) };
+    assert_eq!(plain, encode(&(SESSION, Nonce(1), body(1, 5).operations)));
+    let expected = [&plain[..40], &[5, 0, 0, 0x40], &[3; SALT_BYTES], &plain[44..]].concat();
+    assert_eq!(encode(&salted(3)), expected);
+    assert_eq!(decode::<RequestBody>(&expected).unwrap(), salted(3));
+    assert!((0..expected.len()).all(|length| decode::<RequestBody>(&expected[..length]).is_err()));
+    for form in [Hashed::new, nested::hashed] {
+        let request = |body| Request { body: form(body), signature: Signature::default() };
+        let bytes = encode(&request(salted(3)));
+        let decoded: Request = decode(&bytes).unwrap();
+        assert_eq!(encode(&decoded), bytes);
+        assert_eq!(decoded.encoded_bytes(), bytes.len());
+        assert_eq!(decoded.digest(), Digest::of(&expected));
+        let leaves = batch(vec![decoded], V2).payload_leaves();
+        for guess in [body(1, 5), salted(0), salted(4)] {
+            let guessed = batch(vec![request(guess)], V2).payload_leaves();
+            assert!(guessed.iter().all(|leaf| !leaves.contains(leaf)));
+        }
     }
 }
 

@@ -65,7 +65,7 @@ impl Attack {
     fn request_of_last_key(&mut self, nonce: u64, operations: Vec<Operation>) -> Request {
         let scheme = keys::scheme(self.world.plan.seed, 10_000 + self.keys_used, false);
         let operations = BoundedVec::truncated(operations);
-        let body = RequestBody { session: scheme.public_key(), nonce: Nonce(nonce), operations };
+        let body = RequestBody { session: scheme.public_key(), nonce: Nonce(nonce), salt: None, operations };
         let request = sign_request(&*scheme, &Domain::clients(&self.world.committee.cluster_id()), body);
         self.world.checkers.on_signed(&request);
         request

@@ -155,7 +155,7 @@ fn filler(world: &World, session: u64, nonce: u64, count: usize) -> Request {
     let operation =
         Operation { author: None, query: false, payload: Blob::new(b"invited".to_vec()).unwrap() };
     let operations = BoundedVec::truncated(vec![operation; count]);
-    let body = RequestBody { session: scheme.public_key(), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: scheme.public_key(), nonce: Nonce(nonce), salt: None, operations };
     sign_request(&*scheme, &Domain::clients(&world.committee.cluster_id()), body)
 }
 

@@ -45,7 +45,7 @@ pub fn answer(text: &str) -> Answer {
 
 pub fn request(cluster: &Cluster, client: &KeyPair, nonce: u64, texts: &[&str]) -> Request {
     let operations = BoundedVec::new(texts.iter().map(|text| operation(text)).collect()).unwrap();
-    let body = RequestBody { session: client.public_key(), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: client.public_key(), nonce: Nonce(nonce), salt: None, operations };
     sign_request(client, cluster.keyring.client_domain(), body)
 }
 

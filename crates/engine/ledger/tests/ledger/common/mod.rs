@@ -120,7 +120,7 @@ pub(crate) fn request(client_name: u8, nonce: u64, operations: &[impl AsRef<str>
         })
         .collect();
     let operations = BoundedVec::new(operations).unwrap();
-    let body = RequestBody { session: client(client_name), nonce: Nonce(nonce), operations };
+    let body = RequestBody { session: client(client_name), nonce: Nonce(nonce), salt: None, operations };
     Request { body: body.into(), signature: Signature::default() }
 }
 

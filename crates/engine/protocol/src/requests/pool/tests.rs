@@ -32,7 +32,10 @@ const BYTES_MAX: usize = 24_000;
 fn request((session, nonce): RequestKey, payload: Vec<u8>) -> Request {
     let operation = Operation { author: None, query: false, payload: Blob::new(payload).unwrap() };
     let operations = BoundedVec::truncated(vec![operation]);
-    Request { body: RequestBody { session, nonce, operations }.into(), signature: Signature::default() }
+    Request {
+        body: RequestBody { session, nonce, salt: None, operations }.into(),
+        signature: Signature::default(),
+    }
 }
 
 /// A pool and the list beside it, and what both were told.

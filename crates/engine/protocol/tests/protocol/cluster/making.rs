@@ -35,6 +35,7 @@ pub fn request_of(session: PublicKey, nonce: u64, payload: &[u8]) -> Request {
         body: RequestBody {
             session,
             nonce: Nonce(nonce),
+            salt: None,
             operations: BoundedVec::truncated(vec![operation]),
         }
         .into(),
@@ -58,7 +59,7 @@ pub fn first_of(number: u64) -> Request {
 pub fn envelope_of(number: u64, operations: usize) -> Request {
     let nothing = Operation { author: None, query: false, payload: Blob::default() };
     let operations = BoundedVec::truncated(vec![nothing; operations]);
-    let body = RequestBody { session: session(number), nonce: Nonce(1), operations };
+    let body = RequestBody { session: session(number), nonce: Nonce(1), salt: None, operations };
     Request { body: body.into(), signature: Signature::default() }
 }
 

@@ -38,7 +38,7 @@ impl Disk {
         let key = KeyPair::from_seed([7; 32]);
         let operation = Operation { author: None, query: false, payload: Blob::default() };
         let operations = BoundedVec::truncated(vec![operation]);
-        let body = RequestBody { session: key.public_key(), nonce: Nonce(sequence), operations };
+        let body = RequestBody { session: key.public_key(), nonce: Nonce(sequence), salt: None, operations };
         let mut request = sign_request(&key, &Domain::clients(&self.committee.committee.cluster_id()), body);
         request.signature.0[5] ^= u8::from(is_forged);
         let batch =
