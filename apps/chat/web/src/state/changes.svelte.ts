@@ -30,11 +30,11 @@ export function signingErrorText(error: unknown): string {
   return `Your machine did not approve the change. ${advice ?? 'Check that it is running, and try again.'}`;
 }
 
-/**
- * The polling interval while the user is viewing the replicas. Otherwise polling is five times
- * slower.
- */
+/** The polling interval while the user is viewing the replicas. */
 const POLL_MS = 1_000;
+/** Otherwise only one in this many turns polls, and fewer still while nobody uses the tab. */
+const TURNS = 5;
+const QUIET_TURNS = 30;
 const TIMEOUT_MS = 5_000;
 
 const known = new WeakMap<Chat, Changes>();
@@ -55,7 +55,11 @@ class Changes {
     let turn = 0;
     setInterval(() => {
       const isWatched = view.isAskingMachines || ['machines', 'change', 'replace'].includes(view.dialog?.kind ?? '');
-      if ((turn++ % 5 === 0 || isWatched) && document.visibilityState === 'visible' && this.isHost) {
+      if (
+        (turn++ % (chat.isQuiet ? QUIET_TURNS : TURNS) === 0 || isWatched) &&
+        document.visibilityState === 'visible' &&
+        this.isHost
+      ) {
         void this.#poll();
       }
     }, POLL_MS);

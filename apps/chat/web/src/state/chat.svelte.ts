@@ -436,6 +436,11 @@ export class Chat {
     return new Receipts(this.replicas, this.committee, this.client.onLie, this.blocksBefore);
   }
 
+  /** True while the tab is visible, but nobody uses it and nothing happens. */
+  get isQuiet(): boolean {
+    return this.#live.isQuiet;
+  }
+
   get freshStatements(): Statement[] {
     return this.#statements.fresh();
   }

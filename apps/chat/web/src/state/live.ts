@@ -107,6 +107,10 @@ export class Live {
     this.#streams = { active: this.#share('active'), quiet: this.#share('quiet'), idle: this.#share('idle') };
   }
 
+  get isQuiet(): boolean {
+    return this.#pacer.pace === 'quiet';
+  }
+
   get #isIdle(): boolean {
     return this.#pacer.pace === 'idle';
   }
@@ -294,7 +298,7 @@ export class Live {
       cluster.connect(!this.#isOutside);
     }
     this.#pacer.observe(this.#isCalm, JSON.stringify([mark, cluster.status]));
-    if (this.#pacer.pace === 'quiet') {
+    if (this.isQuiet) {
       // Everything below reacts to something that would have ended the quiet.
       if (this.#surveys === 0 && this.#isDue('survey', HEALTHY_MS)) {
         void this.survey();
