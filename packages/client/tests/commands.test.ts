@@ -42,7 +42,7 @@ async function device(context: TestContext, seed: number, replicasNext = 3) {
   context.after(() => core.close());
   const caller = { nextNonce: async () => replicasNext, reached: () => undefined };
   const services = { core, replicas, caller, closed: core.closed, membership: { cluster, replaced: [], committee } };
-  const commands = new Commands(services as unknown as Services, { key, author: key });
+  const commands = new Commands(services as unknown as Services, { key, author: null });
   const outbox = new Outbox(`${cluster}/${toHex(key.publicKey)}`);
   await outbox.advance(3);
   const execute = (byte: number, signal = core.closed) =>
@@ -76,6 +76,19 @@ test('a visit’s first batch does not trust a stored nonce that may come from a
   [1, 2].forEach((byte) => void execute(byte));
   await until(() => sent.size === 2);
   assert.deepEqual([...sent].sort(), ['nonce 4: 1', 'nonce 5: 2']);
+});
+
+// M19, R13, R16
+test('each stored request has a salt of its own, and no second signature', async (context) => {
+  const { outbox, sent, execute } = await device(context, 4);
+  [1, 1].forEach((byte) => void execute(byte));
+  await until(() => sent.size === 2);
+  const stored = (await outbox.waiting()).map(({ bytes }) => bytes ?? new Uint8Array());
+  for (const bytes of stored) {
+    assert.equal(toHex(bytes.subarray(40, 44)), '01000040');
+    assert.equal(toHex(bytes.subarray(60, -64)), '00000100000001');
+  }
+  assert.equal(new Set(stored.map((bytes) => toHex(bytes.subarray(44, 60)))).size, 2);
 });
 
 // E5

@@ -68,7 +68,7 @@ function outputOf(answer: Answer | undefined): Uint8Array {
  */
 async function sessionsOf(user: SigningKey, isShared: boolean): Promise<Session[]> {
   const name = `session/${toHex(user.publicKey)}`;
-  const own: Session = { key: user, author: user, isShared };
+  const own: Session = { key: user, author: null, isShared };
   if (isShared) {
     // R13: the requests of different sessions always differ.
     return [own, { key: await sessionKey(name), author: user }];

@@ -29,7 +29,8 @@ export type Settlement = Command & { result: Result };
 export type Session = {
   /** This key numbers and signs the requests. */
   key: SigningKey;
-  author: Signer;
+  /** The user's key, if that is not `key`. */
+  author: Signer | null;
   /** Whether other devices may number requests under `key` too. */
   isShared?: boolean;
 };
@@ -93,7 +94,6 @@ export class Commands {
           // then pass for this command's. If the browser's data is an old copy, the last commands
           // of a batch could get unused nonces, and be executed before the first ones.
           currentNonce: async (count) => (isShared || (count > 1 && !this.#isNonceChecked) ? this.#currentNonce() : 0),
-          // The author's signature makes a request's digest unguessable, as R16 requires.
           author,
         }),
       },

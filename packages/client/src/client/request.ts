@@ -12,13 +12,24 @@ export type SignedRequest = { nonce: bigint; digest: Uint8Array; payload: Uint8A
 
 type Author = { key: Uint8Array; signature: Uint8Array };
 
-export function requestBody(session: Uint8Array, nonce: bigint, payload: Uint8Array, author: Author | null = null): Uint8Array {
+/** M19: the bit in a request's number of operations that says that a salt follows. */
+const SALT_MARK = 1 << 30;
+const SALT_BYTES = 16;
+
+/** R13, R16: returns bytes that make a request distinct, and its digest unguessable. */
+export const randomSalt = (): Uint8Array => crypto.getRandomValues(new Uint8Array(SALT_BYTES));
+
+export function requestBody(
+  session: Uint8Array,
+  nonce: bigint,
+  payload: Uint8Array,
+  author: Author | null = null,
+  salt: Uint8Array | null = null,
+): Uint8Array {
   const signed = (writer: Writer, { key, signature }: Author) => writer.fixed(key, 32).fixed(signature, 64);
-  return new Writer()
-    .fixed(session, 32)
-    .u64(nonce)
-    .list([payload], (writer, bytes) => writer.option(author, signed).bool(false).blob(bytes))
-    .bytes();
+  const head = new Writer().fixed(session, 32).u64(nonce);
+  const counted = salt === null ? head.u32(1) : head.u32(SALT_MARK | 1).fixed(salt, SALT_BYTES);
+  return counted.option(author, signed).bool(false).blob(payload).bytes();
 }
 
 /**
@@ -53,6 +64,8 @@ export async function signRequest(
   payload: Uint8Array,
   /** The operation's author, if that is not the session's key. */
   author: Signer | null = null,
+  /** A salted request must be stored whole, so that a retry has the same bytes. */
+  salt: Uint8Array | null = null,
 ): Promise<SignedRequest> {
   const session = signer.publicKey;
   const body = requestBody(
@@ -60,6 +73,7 @@ export async function signRequest(
     nonce,
     payload,
     author === null ? null : await authorOf(author, domain, session, nonce, payload),
+    salt,
   );
   const identity = digest(body);
   const signature = await signer.sign(signingBytes(domain, Kind.Request, identity));

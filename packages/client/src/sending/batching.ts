@@ -1,6 +1,6 @@
 /** The part of a queue's policy that sends several commands together. */
 
-import type { Signer } from '../client/request.ts';
+import { randomSalt, type Signer } from '../client/request.ts';
 import { freeNonce, type Outbox, type QueuedMessage, type QueuedMessages } from './outbox.ts';
 import type { Post } from './queue.ts';
 
@@ -11,8 +11,8 @@ type BatchingOptions = {
    * stored one may be outdated, and otherwise 0.
    */
   currentNonce?(count: number): Promise<number>;
-  /** M10: the key that the application sees as the commands' author. */
-  author: Signer;
+  /** M10: the key that the application sees as the commands' author, if not the session's. */
+  author: Signer | null;
 };
 
 export type Batching = {
@@ -23,7 +23,7 @@ export type Batching = {
 };
 
 export const batching = ({ batchSize, currentNonce, author }: BatchingOptions): Batching => ({
-  // An author's signature may be random, so the outbox must hold the finished requests.
+  // A salt is random, so the outbox must hold the finished requests.
   async signBatch(queued, now, outbox, post) {
     const letters = queued.slice(0, batchSize);
     const next = Math.max(now.next, (await currentNonce?.(letters.length)) ?? 0);
@@ -38,7 +38,7 @@ export const batching = ({ batchSize, currentNonce, author }: BatchingOptions): 
     }
     const signing = letters.map(async (letter, at) => {
       const nonce = first + at;
-      return { ...(await post.sign(nonce, letter.payload, author)), nonce, reservedAtMs, letter };
+      return { ...(await post.sign(nonce, letter.payload, author, randomSalt())), nonce, reservedAtMs, letter };
     });
     await outbox.storeSigned(await Promise.all(signing));
     return true;

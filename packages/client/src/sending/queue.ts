@@ -33,7 +33,7 @@ export type Post<S> = {
   adopt(letter: QueuedMessage): Delivery<S>;
   takeUp(from: number, below: number): Promise<void>;
   finish(sending: Delivery<S>, state: SubmissionState): void;
-  sign(nonce: number, payload: Uint8Array, author?: Signer): Promise<SignedRequest>;
+  sign(nonce: number, payload: Uint8Array, author?: Signer | null, salt?: Uint8Array): Promise<SignedRequest>;
 };
 
 export class SendQueue<S extends Submission> {

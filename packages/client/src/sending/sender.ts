@@ -302,8 +302,8 @@ export class Sender<S extends Submission> {
     }
   }
 
-  #signed(nonce: number, payload: Uint8Array, author: Signer | null = null): Promise<SignedRequest> {
-    return signRequest(this.#key, this.#client.committee.clientDomain, BigInt(nonce), payload, author);
+  #signed(nonce: number, payload: Uint8Array, author?: Signer | null, salt?: Uint8Array): Promise<SignedRequest> {
+    return signRequest(this.#key, this.#client.committee.clientDomain, BigInt(nonce), payload, author, salt);
   }
 
   async #submitNow(sending: Delivery<S>): Promise<void> {
