@@ -228,7 +228,7 @@ impl ClientBuilder {
     }
 }
 
-/// R16: returns a secret seed. There is no fallback, because a guessable seed would expose requests.
+/// R16: returns a secret seed. It has no fallback, because a guessable one would expose requests.
 #[expect(clippy::expect_used, reason = "TLS and Tokio cannot run without randomness either")]
 fn salt_seed() -> [u8; 32] {
     let mut seed = [0; 32];

@@ -45,8 +45,8 @@ impl Outbox {
         let signed = if request.id & SALTED == 0 {
             author.map(|author| sign_author(&author, &domain, &session, nonce, 0, &operation))
         } else {
-            // R13: an outbox with another file may hold the same operation under the same nonce. The
-            // salt is in a signature, because every release must sign a stored request alike.
+            // R13: an outbox with another file may hold the same operation under the same nonce.
+            // The salt is in a signature, because every release must sign a stored request alike.
             let author: &dyn Sign = match &author {
                 Some(author) => author,
                 None => &**signer,
