@@ -117,7 +117,8 @@ fn a_log_is_imported_once_in_any_file_format_and_transcripts_can_be_imported() {
     );
     write(&demo, "third.log", b"[10:00] <oak> one\r\n\r\n[10:01] <oak> gr\xfcn\r\n");
     let refused = demo.run(&["chat", "import", "third.log", "--room", "lobby"]);
-    assert_fails(&refused, &["third.log, line 3", "--encoding windows-1252"]);
+    assert!(refused.code == 2 && refused.err.contains("third.log, line 3"), "{refused:?}");
+    assert!(refused.err.contains("--encoding windows-1252"), "{refused:?}");
     assert_eq!(counts(&import(&demo, "lobby", &["windows.log", "--encoding", "windows-1252"])), [3, 0, 0]);
     for again in ["a.log", "utf-16.log"] {
         assert_eq!(counts(&import(&demo, "lobby", &[again, "--envelope", "1"])), [3, 0, 0], "{again}");
