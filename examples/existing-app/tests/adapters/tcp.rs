@@ -12,7 +12,7 @@ use tokio::sync::{Mutex, mpsc};
 pub(crate) const MARKER: u8 = 0xFF;
 
 pub(crate) struct TcpTransport {
-    /// The address of each replica, by its link key.
+    /// Each friend's address, by the key of her `Peer`, or by the link key of her `Node`.
     pub(crate) addresses: HashMap<PublicKey, SocketAddr>,
     pub(crate) incoming: Mutex<mpsc::Receiver<TcpStream>>,
 }
@@ -20,8 +20,8 @@ pub(crate) struct TcpTransport {
 impl Transport for TcpTransport {
     type Stream = TcpStream;
 
-    async fn open(&self, replica: PublicKey) -> io::Result<TcpStream> {
-        let address = self.addresses.get(&replica).ok_or(io::Error::other("unknown link key"))?;
+    async fn open(&self, friend: PublicKey) -> io::Result<TcpStream> {
+        let address = self.addresses.get(&friend).ok_or(io::Error::other("no address for this key"))?;
         let mut stream = TcpStream::connect(address).await?;
         // Without this, the system can hold back each vote for tens of milliseconds.
         stream.set_nodelay(true)?;
