@@ -98,6 +98,14 @@ fn a_page_gets_its_policy_deep_links_compression_and_validators() {
     for expected in ["304 Not Modified", "cache-control: no-cache", &policy] {
         assert_has(&get("/a.js", &condition), expected);
     }
-    fs::write(web.join("a.js"), "<edit>").unwrap();
-    assert_has(&get("/a.js", &condition), "<edit>");
+    let rest = format!("Range: bytes=1-|If-Range: {tag}");
+    assert_has(&get("/a.js", &rest), "206 Partial Content");
+    // Reproducible builds keep the modification time, and an edit may keep the size.
+    let file = web.join("a.js");
+    let modified = file.metadata().unwrap().modified().unwrap();
+    fs::write(&file, "<edit>").unwrap();
+    File::options().write(true).open(file).unwrap().set_modified(modified).unwrap();
+    for header in [condition.as_str(), &rest, "If-Modified-Since: Fri, 01 Jan 2100 00:00:00 GMT"] {
+        assert_has(&get("/a.js", header), "<edit>");
+    }
 }

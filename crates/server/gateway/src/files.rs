@@ -2,13 +2,14 @@
 
 use crate::answers::with_slot;
 use crate::error::{stopping, wrong_method};
-use crate::file_headers::{CODINGS, is_accepted, items, with_charset};
+use crate::file_headers::{CODINGS, is_accepted, is_known, items, with_charset};
 use axum::Extension;
 use axum::body::{Body, to_bytes};
 use axum::http::{HeaderMap, Method, Request, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use mime_guess::Mime;
 use outvote_node::{ApiError, AppRoutes, PagePolicy, TrailingSlash};
+use outvote_types::Digest;
 use outvote_util::os::is_plain_name;
 use percent_encoding::percent_decode_str;
 use std::path::{Path, PathBuf};
@@ -35,6 +36,9 @@ struct PublicFile {
     media_type: Mime,
     /// The content encoding, if the file is a compressed copy of the requested one.
     coding: Option<&'static str>,
+    /// The entity tag, which is a digest of the content. A modification time differs between
+    /// replicas, and reproducible builds give every version of a file the same one.
+    tag: String,
 }
 
 /// Serves the files below `root`, which must be canonical, for every path that has no route.
@@ -124,24 +128,40 @@ fn choose(root: &Path, uri: &Uri, has_slash: bool, headers: &HeaderMap) -> Resul
         let hint = "split it, or serve it from another web server";
         return Err(ApiError::new(StatusCode::FORBIDDEN, "file-too-large", message, hint));
     }
-    Ok(Choice::File(PublicFile { path: file, media_type: kind.parse().map_err(|_| not_found())?, coding }))
+    let bytes = std::fs::read(&file).map_err(|_| not_found())?;
+    let tag = format!("\"{}\"", Digest::of(&bytes).to_hex());
+    Ok(Choice::File(PublicFile {
+        path: file,
+        media_type: kind.parse().map_err(|_| not_found())?,
+        coding,
+        tag,
+    }))
 }
 
-/// Reads a file, or the part of it that the request's range and conditions select.
-async fn read(file: PublicFile, method: Method, mut headers: HeaderMap) -> Result<Response, ApiError> {
-    // `ServeFile` ignores `If-Range`, and so could continue a download with a changed file.
-    if headers.contains_key(header::IF_RANGE) {
-        headers.remove(header::RANGE);
+/// Reads a file, or the part of it that the request's range selects.
+async fn read(file: PublicFile, method: Method, headers: HeaderMap) -> Result<Response, ApiError> {
+    let caching = [
+        (header::ETAG, file.tag.as_str()),
+        (header::CACHE_CONTROL, "no-cache"),
+        (header::VARY, "accept-encoding"),
+    ];
+    if is_known(&headers, &file.tag) {
+        return Ok((StatusCode::NOT_MODIFIED, caching, ()).into_response());
     }
+    // `ServeFile` gets no conditions, because it would judge them by the modification time.
     let mut request = Request::new(());
     *request.method_mut() = method;
-    *request.headers_mut() = headers;
-    let mut service = ServeFile::new_with_mime(file.path, &file.media_type).ignore_multi_range_requests(true);
-    let (head, body) = service.try_call(request).await.map_err(|_| not_found())?.into_parts();
+    let is_unchanged = headers.get(header::IF_RANGE).is_none_or(|tag| tag.as_bytes() == file.tag.as_bytes());
+    if let Some(range) = headers.get(header::RANGE).filter(|_| is_unchanged) {
+        request.headers_mut().insert(header::RANGE, range.clone());
+    }
+    let mut service =
+        ServeFile::new_with_mime(&file.path, &file.media_type).ignore_multi_range_requests(true);
+    let (mut head, body) = service.try_call(request).await.map_err(|_| not_found())?.into_parts();
+    head.headers.remove(header::LAST_MODIFIED);
     let bytes = to_bytes(Body::new(body), FILE_BYTES_MAX).await.map_err(|_| not_found())?;
     let coding = file.coding.filter(|_| head.status.is_success());
     let coding = coding.map(|coding| [(header::CONTENT_ENCODING, coding)]);
-    let caching = [(header::CACHE_CONTROL, "no-cache"), (header::VARY, "accept-encoding")];
     Ok((caching, coding, Response::from_parts(head, Body::from(bytes))).into_response())
 }
 
