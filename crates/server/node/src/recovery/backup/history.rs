@@ -18,17 +18,7 @@ use std::io::{self, BufRead as _, BufReader, Read as _, Write};
 use std::path::{Path, PathBuf};
 
 pub(super) const STATE: &str = "state.snapshot";
-const BLOCKS: &str = "blocks";
-
-/// Returns the name of a file of blocks. Each file continues the one with the previous number.
-pub(super) fn block_file(number: usize) -> PathBuf {
-    if number == 0 { BLOCKS.into() } else { format!("{BLOCKS}-{number}").into() }
-}
-
-pub(super) fn is_block_file(name: &Path) -> bool {
-    let number = name.to_str().and_then(|name| name.rsplit_once('-')?.1.parse().ok());
-    name == block_file(number.unwrap_or(0))
-}
+pub(super) const BLOCKS: &str = "blocks";
 
 /// A ledger's history at one moment. It can be read on any thread.
 pub(super) struct Capture {
@@ -43,7 +33,7 @@ fn ends_epoch(lineage: &CommitteeChain, id: Digest) -> bool {
 }
 
 impl Capture {
-    pub(super) fn start(&self) -> Sequence {
+    fn start(&self) -> Sequence {
         match &self.base {
             BackupBase::Genesis => Sequence(0),
             BackupBase::Stable(state, _) | BackupBase::Own(state) => state.sequence(),
@@ -74,20 +64,19 @@ impl Capture {
         }
     }
 
-    /// Writes the blocks from the one that follows `after` to the `last` one.
     pub(super) fn write_blocks(
         &self,
-        path: &Path,
-        after: Sequence,
+        generation: &Path,
         (last, certificate): &(Sequence, Option<Certificate>),
         pace: Pace<'_>,
     ) -> Result<(), BackupError> {
-        files::write(path, pace, |to| {
-            write_part(to, certificate).map_err(cannot("write", path))?;
-            for sequence in (after.0 + 1..=last.0).map(Sequence) {
+        let path = generation.join(BLOCKS);
+        files::write(&path, pace, |to| {
+            write_part(to, certificate).map_err(cannot("write", &path))?;
+            for sequence in (self.start().0 + 1..=last.0).map(Sequence) {
                 let pruned = || BackupError::not_ready("the replica discarded a block before it was copied");
                 let block = self.archive.block(sequence)?.ok_or_else(pruned)?;
-                write_part(to, block.block()).map_err(cannot("write", path))?;
+                write_part(to, block.block()).map_err(cannot("write", &path))?;
             }
             Ok(())
         })
@@ -136,7 +125,7 @@ fn write_part(to: &mut dyn Write, value: &impl BorshSerialize) -> io::Result<()>
     to.write_all(&bytes)
 }
 
-/// Reads one file of blocks.
+/// Reads the file of blocks.
 pub(super) struct Blocks {
     path: PathBuf,
     from: BufReader<File>,
@@ -144,8 +133,8 @@ pub(super) struct Blocks {
 
 impl Blocks {
     /// Also returns the last block's certificate.
-    pub(super) fn open(generation: &Path, number: usize) -> Result<(Self, Option<Certificate>), BackupError> {
-        let path = generation.join(block_file(number));
+    pub(super) fn open(generation: &Path) -> Result<(Self, Option<Certificate>), BackupError> {
+        let path = generation.join(BLOCKS);
         let from = BufReader::new(File::open(&path).map_err(cannot("read", &path))?);
         let mut blocks = Self { path, from };
         let certificate = blocks.read_part()?;
@@ -192,33 +181,14 @@ pub(super) struct Proven {
     pub(super) certificate: Option<Certificate>,
     pub(super) checkpoint: Option<CheckpointCertificate>,
     pub(super) is_state_certified: bool,
-    /// The number of verified files of blocks.
-    pub(super) block_files: usize,
 }
 
 impl Proven {
     /// Reads the whole state and all blocks of a generation.
-    pub(super) fn verify(
-        generation: &NodeDir,
-        block_files: usize,
-        pace: Pace<'_>,
-    ) -> Result<Self, BackupError> {
+    pub(super) fn verify(generation: &NodeDir, pace: Pace<'_>) -> Result<Self, BackupError> {
         let lineage = generation.lineage()?;
         let mut proven = Self::verify_state(generation, &lineage, pace)?;
-        while proven.block_files < block_files {
-            proven = Self::verify_next_blocks(proven, generation, &lineage, pace)?;
-        }
-        Ok(proven)
-    }
-
-    /// Extends a history by its next file of blocks.
-    fn verify_next_blocks(
-        mut proven: Self,
-        generation: &NodeDir,
-        lineage: &CommitteeChain,
-        pace: Pace<'_>,
-    ) -> Result<Self, BackupError> {
-        let (mut blocks, certificate) = Blocks::open(generation.root(), proven.block_files)?;
+        let (mut blocks, certificate) = Blocks::open(generation.root())?;
         let path = blocks.path.clone();
         let genesis = (Sequence(0), lineage.first().genesis_id());
         let mut last =
@@ -249,7 +219,7 @@ impl Proven {
             }
             None => {
                 let is_checkpoint = proven.checkpoint.as_ref().is_some_and(|stable| stable.id == last.1);
-                last == genesis || is_checkpoint || ends_epoch(lineage, last.1)
+                last == genesis || is_checkpoint || ends_epoch(&lineage, last.1)
             }
         };
         if !is_committed {
@@ -258,7 +228,7 @@ impl Proven {
                 format!("lacks a quorum's signatures for block {}", last.0),
             ));
         }
-        Ok(Self { certificate, block_files: proven.block_files + 1, ..proven })
+        Ok(Self { certificate, ..proven })
     }
 
     fn verify_state(
@@ -288,6 +258,6 @@ impl Proven {
             pace().map_err(cannot("read", &path))?;
         }
         let checkpoint = is_signed.then_some(checkpoint);
-        Ok(Self { header: Some(header), checkpoint, is_state_certified: is_signed, ..Self::default() })
+        Ok(Self { header: Some(header), certificate: None, checkpoint, is_state_certified: is_signed })
     }
 }

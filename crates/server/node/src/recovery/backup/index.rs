@@ -3,7 +3,6 @@
 use super::Pace;
 use super::error::{BackupError, Cause, cannot};
 use super::files;
-use super::history::is_block_file;
 use outvote_types::Digest;
 use outvote_util::os;
 use serde::{Deserialize, Serialize};
@@ -15,11 +14,7 @@ const INDEX: &str = "backup.index";
 /// Marks a backup directory from before its first run is complete.
 pub(super) const MARKER: &str = ".outvote-backup";
 const GENERATION_PREFIX: &str = "generation-";
-/// The first line of an index with one file of blocks.
-const FORMAT_1: &str = "outvote backup 1";
-/// The first line of an index with several. A program that reads only the first file must refuse
-/// such a backup, instead of restoring an older history.
-const FORMAT_2: &str = "outvote backup 2";
+const FIRST_LINE: &str = "outvote backup 1";
 const INDEX_BYTES_MAX: u64 = 16 << 20;
 
 /// Returns true if `dir` is a backup directory, even a damaged or unfinished one.
@@ -141,7 +136,7 @@ impl Index {
         let parts = text.strip_suffix('\n').and_then(|text| text.rsplit_once('\n'));
         let intact = parts.filter(|(body, checksum)| Digest::of(body.as_bytes()).to_hex() == *checksum);
         let (format, json) = intact.and_then(|(body, _)| body.split_once('\n')).ok_or_else(damaged)?;
-        if ![FORMAT_1, FORMAT_2].contains(&format) {
+        if format != FIRST_LINE {
             let message = format!("{} has a newer format. Use the program that wrote it", path.display());
             return Err(BackupError::new(Cause::Refused, message));
         }
@@ -151,17 +146,11 @@ impl Index {
         if index.files.iter().all(is_inside) { Ok(Some(index)) } else { Err(damaged()) }
     }
 
-    /// Returns the number of files of blocks. Every backup needs at least one.
-    pub(super) fn block_files(&self) -> usize {
-        self.files.iter().filter(|entry| is_block_file(&entry.name)).count().max(1)
-    }
-
     /// Makes this generation the current one.
     pub(super) fn write(&self, dir: &Path) -> Result<(), BackupError> {
         let path = Self::path(dir);
         let json = serde_json::to_string(self).map_err(|error| cannot("write", &path)(error.into()))?;
-        let format = if self.block_files() == 1 { FORMAT_1 } else { FORMAT_2 };
-        let body = format!("{format}\n{json}");
+        let body = format!("{FIRST_LINE}\n{json}");
         files::write_bytes(&path, format!("{body}\n{}\n", Digest::of(body.as_bytes()).to_hex()).as_bytes())
     }
 }

@@ -2,7 +2,7 @@
 
 use super::blobs::{self, Listed};
 use super::error::{BackupError, Cause, cannot};
-use super::history::{Blocks, Proven, STATE, block_file, is_block_file, open_state};
+use super::history::{BLOCKS, Blocks, Proven, STATE, open_state};
 use super::index::{Index, Summary, generation_name, is_backup};
 use super::staging::{Staging, copy_entry};
 use super::writer::{copy_settings, last_complete_generation};
@@ -25,7 +25,7 @@ use std::path::{Path, PathBuf};
 /// executed.
 fn is_required(name: &Path) -> bool {
     let required = ReplicaFile::ALL.iter().filter(|file| file.entry().restore == Restore::Required);
-    is_block_file(name) || required.map(|file| file.path()).chain([STATE]).any(|path| name == Path::new(path))
+    required.map(|file| file.path()).chain([BLOCKS, STATE]).any(|path| name == Path::new(path))
 }
 
 /// A backup whose history is verified. No other process replaces it while this value exists.
@@ -87,11 +87,6 @@ fn read_index(dir: &Path) -> Result<Option<Index>, BackupError> {
     if last_complete_generation(dir)? == 0 { Err(lost) } else { Ok(None) }
 }
 
-/// Counts the files of blocks, for a backup that has lost its index.
-fn find_block_files(generation: &Path) -> usize {
-    1 + (1..usize::MAX).take_while(|number| generation.join(block_file(*number)).exists()).count()
-}
-
 /// Returns the names of a generation's intact files, and adds the others to `damage`.
 fn intact_files(
     index: &Index,
@@ -139,9 +134,7 @@ impl Backup {
             damage.push(format!("{} {problem}", Index::path(dir).display()));
             ReplicaFile::backed_up().chain([ReplicaFile::Outcomes]).map(|file| file.path().into()).collect()
         };
-        let block_files =
-            index.as_ref().map_or_else(|| find_block_files(generation.root()), Index::block_files);
-        let proven = Proven::verify(&generation, block_files, UNPACED)?;
+        let proven = Proven::verify(&generation, UNPACED)?;
         let mut blobs = Vec::new();
         let has_list = intact.iter().any(|name| name == Path::new(blobs::LIST));
         for blob in if has_list { blobs::read_list(generation.root()) } else { blobs::find(&blob_dir) }? {
@@ -265,13 +258,11 @@ impl Backup {
             super::outcomes::unpack(self.generation.root(), scratch)?;
         }
         let mut replica = StoppedReplica::open_any(&NodeDir::new(scratch), application)?;
-        for number in 0..self.proven.block_files {
-            let (mut blocks, _) = Blocks::open(self.generation.root(), number)?;
-            while let Some(block) = blocks.next_block()? {
-                replica
-                    .execute(block)
-                    .map_err(|error| super::outcomes::explain(self.generation.root(), &replica, error))?;
-            }
+        let (mut blocks, _) = Blocks::open(self.generation.root())?;
+        while let Some(block) = blocks.next_block()? {
+            replica
+                .execute(block)
+                .map_err(|error| super::outcomes::explain(self.generation.root(), &replica, error))?;
         }
         replica.assume_proven();
         Ok(replica)

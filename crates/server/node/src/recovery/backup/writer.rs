@@ -2,11 +2,11 @@
 
 use super::blobs::{self, Copied, Listed};
 use super::error::{BackupError, Cause, cannot};
-use super::history::{Capture, Proven, STATE, block_file};
+use super::history::{BLOCKS, Capture, Proven, STATE};
 use super::index::{Entry, Index, MARKER, Summary, generation_name, generation_number, is_backup};
 use super::reader::summarise;
 use super::record::Record;
-use super::reuse::{Previous, Reused};
+use super::reuse::Previous;
 use super::{Pace, UNPACED, client_keys, disk, files};
 use crate::config::Options;
 use crate::execution::LookupCallback;
@@ -145,17 +145,7 @@ fn fill(
     files::create_dir(target.root())?;
     files::create_dir(&blob_dir)?;
     let end = capture.end(&*home.lineage()?)?;
-    let block_pace = if source.discards_blocks { UNPACED } else { pace };
-    let reused = match previous {
-        Some(previous) => previous.reuse(&capture, target.root(), block_pace)?,
-        None => Reused::default(),
-    };
-    let new_blocks = (reused.last_block != Some(end.0)).then(|| block_file(reused.block_files.len()));
-    if let Some(name) = &new_blocks {
-        let after = reused.last_block.unwrap_or_else(|| capture.start());
-        capture.write_blocks(&target.root().join(name), after, &end, block_pace)?;
-    }
-    let block_files = reused.block_files.len() + usize::from(new_blocks.is_some());
+    capture.write_blocks(target.root(), &end, if source.discards_blocks { UNPACED } else { pace })?;
     // The committees are copied after the capture, so they cover all of its blocks.
     let mut names = copy_settings(home.root(), target.root(), pace)?;
     client_keys::copy(home.root(), target.root(), pace, &mut names)?;
@@ -163,15 +153,16 @@ fn fill(
     if end.0 < target.lineage()?.base().sequence {
         return Err(BackupError::not_ready("the replica has not caught up with the last membership change"));
     }
-    names.extend(new_blocks);
-    names.push(blobs::LIST.into());
-    if reused.state.is_none() {
+    names.extend([BLOCKS, blobs::LIST].map(PathBuf::from));
+    let linked_state =
+        previous.map_or(Ok(None), |previous| previous.link_state(&capture, target.root(), pace))?;
+    if linked_state.is_none() {
         names.extend(capture.write_state(&target, pace)?.then(|| STATE.into()));
     }
     // The database cannot reclaim space while the captured state exists.
     drop(capture);
     // A replica with a damaged database must not replace a good backup.
-    let proven = Proven::verify(&target, block_files, pace).map_err(|error| match error.cause() {
+    let proven = Proven::verify(&target, pace).map_err(|error| match error.cause() {
         Cause::Damaged => BackupError::new(
             Cause::Failed,
             format!("the new backup was discarded, because it does not verify. Check both disks ({error})"),
@@ -199,8 +190,8 @@ fn fill(
     let own =
         Summary { key, taken_us, repaired_blobs, missing_blobs: total - listed.len(), ..Summary::default() };
     let summary = summarise(&target, &proven, &listed, own)?;
-    let written = names.into_iter().map(|name| Entry::of(target.root(), name, pace));
-    let files = reused.state.into_iter().chain(reused.block_files).map(Ok).chain(written);
+    let files =
+        names.into_iter().map(|name| Entry::of(target.root(), name, pace)).chain(linked_state.map(Ok));
     Ok((Index { generation, summary, files: files.collect::<Result<_, _>>()? }, posted))
 }
 
