@@ -1,21 +1,27 @@
 //! Tests the extension points in `outvote::unstable` with a shop that downloads a price list.
 
 use crate::support::{Counter, PATIENCE, count_up};
-use outvote::committee::ReplicaId;
+use outvote::committee::{Committee, ReplicaId};
+use outvote::keys::Signature;
+use outvote::protocol::{decode, encode};
 use outvote::replica::Status;
 use outvote::setup::{Restore, back_up};
 use outvote::unstable::attestations::{Attestation, Subject, attest};
 use outvote::unstable::files::{AppFile, register_files};
 use outvote::unstable::messages::{self, Connection, SendError};
 use outvote::unstable::route_messages::send_route_messages;
+use outvote::unstable::rules::RulesSwitch;
 use outvote::unstable::settings::{Section, register_section, section};
+use outvote::unstable::statements::{Approval, Signed, is_signed};
 use outvote::unstable::status::{Note, StatusPart, publish_status_part, register_status_part, status_part};
+use outvote::unstable::upgrades::approve_rules;
 use outvote::unstable::{demo, local};
-use outvote::{Cluster, NodeDir};
+use outvote::{Answer, Cluster, Digest, NodeDir, PublicKey};
 use outvote_testkit::until_async;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::fs;
+use std::sync::OnceLock;
 use tokio::time::timeout;
 
 const FIRST: ReplicaId = ReplicaId(0);
@@ -189,5 +195,48 @@ async fn a_task_observes_its_own_replica() {
     let name = Subject::Profile.report_name();
     let report = until_async("a profile", PATIENCE, async || client.inspect(FIRST, &name).await.ok()).await;
     assert_eq!(serde_json::from_str::<Attestation>(&report).unwrap().key, own.key);
+    cluster.stop().await;
+}
+
+/// The counter counts a switch like any other operation, so the first one activates version 2.
+struct CountedSwitch;
+
+impl RulesSwitch for CountedSwitch {
+    fn newest(&self) -> u16 {
+        2
+    }
+    fn statement(&self, version: u16, _: &Committee) -> Digest {
+        Digest::of_prefixed(b"shop rules", &version)
+    }
+    fn verify(&self, key: PublicKey, bytes: [u8; 65], signature: Signature) -> bool {
+        is_signed(key, bytes, signature)
+    }
+    fn encode(&self, version: u16, _: &Committee, approvals: Vec<Signed<Approval>>) -> Option<Vec<u8>> {
+        Some(encode(&(version, approvals)))
+    }
+    fn is_switch(&self, _: &[u8]) -> bool {
+        true
+    }
+    fn decode(&self, operation: &[u8]) -> Option<(u16, Vec<Signed<Approval>>)> {
+        decode(operation).ok()
+    }
+    fn query(&self) -> Vec<u8> {
+        Vec::new()
+    }
+    fn active(&self, response: &Answer) -> Option<u16> {
+        Some(if *response == Answer::done(vec![0; 8]) { 1 } else { 2 })
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_work_after_an_upgrade_waits_until_the_rules_are_active() {
+    let cluster = Cluster::start(4, Counter::default).await.unwrap();
+    let replica = cluster.handle(FIRST).unwrap();
+    let was_active = OnceLock::new();
+    let finish = || async {
+        was_active.set(local::read_state(replica, |state| state.get(b"count").is_some()).await).unwrap();
+    };
+    timeout(PATIENCE, Box::pin(approve_rules(replica, &CountedSwitch, finish))).await.unwrap();
+    assert_eq!(was_active.get(), Some(&Some(true)));
     cluster.stop().await;
 }
