@@ -90,9 +90,9 @@ fn timestamps_in_the_future_are_explained() {
     }
     drop(ahead);
     let running: Vec<Running> = (0..4).map(|id| start(&stage, id)).collect();
-    says(&stage, "status", &["new messages are dated 20"]);
+    says(&stage, "status", &["new blocks are dated 20"]);
     let agree = "clocks: the clocks of replicas 0, 1, 2 and 3 agree";
-    says(&stage, "doctor", &["FAIL  dates: new messages are dated 20", agree]);
+    says(&stage, "doctor", &["FAIL  dates: new blocks are dated 20", agree]);
     running[0].says(&["WARN", "a timestamp in the future"]);
     let history = stage.done(&["chat", "history", "lobby", "--home", "net"]).err;
     assert!(history.contains("some messages are dated in the future"), "{history}");

@@ -125,7 +125,7 @@ fn no_time_reported_by_a_replica_crashes_doctor() {
         Some(stage.run(&["doctor", "--home", "net"]))
             .filter(|done| done.out.contains("the clock of replica 0 could not be compared"))
     });
-    assert!(said.code == 1 && !said.out.contains("new messages are dated"), "one replica's word: {said:?}");
+    assert!(said.code == 1 && !said.out.contains("new blocks are dated"), "one replica's word: {said:?}");
 }
 
 #[test]

@@ -4,7 +4,7 @@
 use crate::receipts::{Verifiers, document};
 use outvote::Receipt;
 use outvote_operator::common::files::read_proof;
-use outvote_operator::proof_file::{unwrap_lines, without_secret};
+use outvote_operator::proof_file::{unwrap_lines, without_field};
 use outvote_session::epoch_changes::lineage_in;
 use outvote_session::receipt::MAX_RECEIPT_CHARACTERS;
 use outvote_testkit::{Ended, KillOnDrop};
@@ -27,7 +27,7 @@ for _ in sys.stdin:
 /// `None` if the program rejects the file while it reads it.
 pub(crate) fn as_the_program_reads(file: &Path) -> Option<String> {
     let text = read_proof(file, MAX_RECEIPT_CHARACTERS).ok()?;
-    Some(without_secret(&unwrap_lines(&text)).0.into_owned())
+    Some(without_field(&unwrap_lines(&text), "secret").0.into_owned())
 }
 
 /// A search through altered receipts.

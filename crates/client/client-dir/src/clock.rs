@@ -1,6 +1,6 @@
 //! The current time according to the replicas.
 //!
-//! The replicas enforce deadlines, such as the end of an invitation, by their own clocks. A command
+//! The replicas enforce deadlines, such as the end of an auction, by their own clocks. A command
 //! that computed a deadline from a wrong local clock would make it too short or too long.
 
 use outvote_client::Client;

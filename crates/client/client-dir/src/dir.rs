@@ -103,7 +103,7 @@ impl ClientDir {
             .map(|url| url.trim().into())
     }
 
-    /// Stores the URL that the user's invitation led to, for the links that they make later.
+    /// Stores the URL that the user's link led to, for the links that they make later.
     pub fn set_web_address(&self, url: &str) -> Result<(), Error> {
         let path = self.path.join(ReplicaFile::ClientWebAddress);
         path.parent().map_or(Ok(()), files::create_private_dir)?;

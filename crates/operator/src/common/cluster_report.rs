@@ -27,7 +27,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Adds each replica's machine name from the committee file to a report.
-pub fn add_machine_names(report: &mut ClusterStatus, names: &[String]) {
+pub(crate) fn add_machine_names(report: &mut ClusterStatus, names: &[String]) {
     for (replica, name) in report.replicas.iter_mut().zip(names) {
         replica.name.clone_from(name);
     }
@@ -126,7 +126,7 @@ async fn merge(
     Ok(report)
 }
 
-/// Returns the timestamp of new messages, if more than `f` replicas report that it is ahead of
+/// Returns the timestamp of new blocks, if more than `f` replicas report that it is ahead of
 /// their clocks.
 fn future_timestamp(reports: &[Option<&Status>], f: usize) -> Option<u64> {
     let mut values: Vec<u64> = reports.iter().flatten().filter_map(|report| report.dated_us).collect();

@@ -11,7 +11,7 @@ use std::io::{self, Write as _};
 use std::path::Path;
 
 /// The size limit of a configuration file in bytes, which matches the replica's own limit.
-pub const CONFIG_BYTES_MAX: u64 = 1 << 20;
+pub(crate) const CONFIG_BYTES_MAX: u64 = 1 << 20;
 /// The maximum number of JSON values in a receipt or a piece of evidence. Parsed values take many
 /// times the memory of their text.
 const PROOF_VALUES_MAX: usize = 200_000;

@@ -11,7 +11,7 @@ use outvote_client_dir::{Error, seen};
 
 /// H23: the error after 180 days without contact. It deliberately omits the new committee's digest,
 /// which must come from an operator.
-pub const STALE_COMMITTEE: &str = "the cluster's membership has changed, and this directory has not contacted the cluster for \
+pub(crate) const STALE_COMMITTEE: &str = "the cluster's membership has changed, and this directory has not contacted the cluster for \
     180 days, which is too long to verify the change automatically. Ask an operator to run `outvote committee show` and send you \
     the digest on its `committee` line. Then run `outvote committee fetch --committee NAME`, with that digest as NAME";
 
@@ -31,7 +31,7 @@ pub async fn survey(home_dir: &HomeDir) -> Result<(LatestCommittee, ClusterStatu
 }
 
 /// Like `survey`, but also saves the committee if it has changed.
-pub async fn survey_and_save(home_dir: &HomeDir) -> Result<(LatestCommittee, ClusterStatus), Failure> {
+pub(crate) async fn survey_and_save(home_dir: &HomeDir) -> Result<(LatestCommittee, ClusterStatus), Failure> {
     let known = stored(&home_dir.dir())?;
     let (latest, report) = survey_from(home_dir, &known).await?;
     // Compare with the file as it was before the survey, because a demo that started meanwhile may

@@ -19,7 +19,7 @@ use std::sync::{LazyLock, OnceLock};
 /// The default directory of the demo.
 pub const DEFAULT_HOME: &str = "outvote-demo";
 /// The default directory that `outvote gather` creates.
-pub const GATHERED_HOME: &str =
+pub(crate) const GATHERED_HOME: &str =
     if cfg!(windows) { r"~\AppData\Local\outvote" } else { "~/.local/share/outvote" };
 static GATHERED: LazyLock<PathBuf> = LazyLock::new(|| expanded(GATHERED_HOME.into()));
 

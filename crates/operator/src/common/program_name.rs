@@ -46,17 +46,17 @@ pub fn get() -> &'static str {
 }
 
 /// Returns true in the `outvote` program, which also has commands such as `demo`.
-pub fn is_outvote() -> bool {
+pub(crate) fn is_outvote() -> bool {
     NAME.get().is_none()
 }
 
 /// Returns the default replica directory of a user's program.
-pub fn default_home_of(name: &str) -> String {
+pub(crate) fn default_home_of(name: &str) -> String {
     format!("{name}-data")
 }
 
 /// Rewrites the operator commands in `text` for the running program.
-pub fn with_program_name(text: &str) -> Cow<'_, str> {
+pub(crate) fn with_program_name(text: &str) -> Cow<'_, str> {
     NAME.get().map_or(text.into(), |name| renamed(text, name).into())
 }
 

@@ -19,7 +19,7 @@ pub fn minute(time_us: u64) -> String {
 }
 
 /// Describes the offset of a replica's wrong clock from the others, and its effect on voting (W2).
-pub fn describe_wrong_clock(replica: &MemberStatus) -> String {
+pub(crate) fn describe_wrong_clock(replica: &MemberStatus) -> String {
     let ahead_us = replica.clock_ahead_us.unwrap_or(0);
     let (side, consequence) = match (ahead_us < 0, prevents_voting(ahead_us)) {
         (true, _) => (
@@ -41,7 +41,7 @@ pub fn describe_wrong_clock(replica: &MemberStatus) -> String {
 
 /// Lists the offsets of all clocks when no majority agrees, such as `replica 0 +3.0 s, replica 1
 /// 0.0 s`.
-pub fn describe_clock_offsets(report: &ClusterStatus) -> String {
+pub(crate) fn describe_clock_offsets(report: &ClusterStatus) -> String {
     let replicas = report.replicas.iter();
     let clocks = replicas.filter_map(|replica| {
         let ahead_us = replica.clock_ahead_us?;
@@ -51,11 +51,11 @@ pub fn describe_clock_offsets(report: &ClusterStatus) -> String {
     clocks.collect::<Vec<_>>().join(", ")
 }
 
-/// Returns a warning if new messages are getting timestamps in the future.
-pub fn future_date_warning(report: &ClusterStatus) -> Option<String> {
+/// Returns a warning if new blocks are getting timestamps in the future.
+pub(crate) fn future_date_warning(report: &ClusterStatus) -> Option<String> {
     let day = day(report.dated_us?);
     Some(format!(
-        "new messages are dated {day} (UTC), because the replicas' clocks were once set to that date. \
+        "new blocks are dated {day} (UTC), because the replicas' clocks were once set to that date. \
          The cluster's time never goes backwards, so it stays at that date until the clocks catch up"
     ))
 }

@@ -13,7 +13,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 pub const DEFAULT_URL: &str = "http://127.0.0.1:4000";
 
 /// The URL of the web app that belongs to this directory. In order of preference, it is served by
-/// the directory's own replica, by the machine that the user's invitation led to, or by any member.
+/// the directory's own replica, by the machine that the user's link led to, or by any member.
 /// Among several candidates, those that are known to be stopped come last. A member that serves
 /// HTTPS is preferred to one that does not, and to an address that works only on this machine.
 pub fn of_home(home_dir: &HomeDir) -> Result<Option<String>, Failure> {

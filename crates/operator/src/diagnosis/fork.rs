@@ -118,7 +118,7 @@ impl Fork {
         if is_demo {
             return format!(
                 "to start over with four replicas, which tolerate one liar, stop the demo, delete its \
-                 directory {}, and run `outvote demo`. This deletes all of its messages, names and keys",
+                 directory {}, and run `outvote demo`. This deletes all of its data and keys",
                 demo_directory(home).display()
             );
         }

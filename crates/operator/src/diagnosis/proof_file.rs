@@ -7,7 +7,8 @@ use std::borrow::Cow;
 /// The hint for a receipt that was passed to the wrong command.
 pub const IS_RECEIPT: &str = "it is a receipt. Check it with `outvote receipt verify`";
 /// The hint for evidence that was passed to the wrong command.
-pub const IS_EVIDENCE: &str = "it is evidence that a replica lied. Check it with `outvote evidence verify`";
+pub(crate) const IS_EVIDENCE: &str =
+    "it is evidence that a replica lied. Check it with `outvote evidence verify`";
 
 /// Removes line breaks inside JSON strings. Valid JSON has none, so they come from a program that
 /// wrapped long lines. The signatures later show whether the repaired text is authentic.
@@ -37,13 +38,13 @@ pub fn unwrap_lines(text: &str) -> Cow<'_, str> {
     if is_changed { Cow::Owned(whole) } else { Cow::Borrowed(text) }
 }
 
-/// Splits off the field `secret`, which the web app adds to the proof of an encrypted message.
-/// Returns the receipt without that field, and the field's value.
-pub fn without_secret(text: &str) -> (Cow<'_, str>, Option<String>) {
+/// Splits off a field that an application has added to a receipt. Returns the receipt without that
+/// field, and the field's text.
+pub fn without_field<'a>(text: &'a str, name: &str) -> (Cow<'a, str>, Option<String>) {
     let Ok(Value::Object(mut fields)) = serde_json::from_str(text) else { return (text.into(), None) };
-    match fields.remove("secret") {
-        Some(secret) => {
-            (Value::Object(fields).to_string().into(), Some(secret.as_str().unwrap_or_default().into()))
+    match fields.remove(name) {
+        Some(value) => {
+            (Value::Object(fields).to_string().into(), Some(value.as_str().unwrap_or_default().into()))
         }
         None => (text.into(), None),
     }

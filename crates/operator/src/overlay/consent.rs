@@ -8,7 +8,7 @@ use outvote_util::shell::shell_word;
 pub(crate) const PUBLIC: &str = "public";
 pub(crate) const WHAT_RELAYS_SEE: &str = "Relays see addresses and traffic volume, but no content";
 
-/// Fails unless `relays` is empty or the user agrees to them. A token or an invitation link can
+/// Fails unless `relays` is empty or the user agrees to them. A join token or a link can
 /// name any server, and its author cannot consent for the user.
 pub(crate) fn ask_for_consent(relays: &[String]) -> Result<(), Failure> {
     let names =

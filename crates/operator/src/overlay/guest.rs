@@ -1,4 +1,4 @@
-//! How a guest, who has only an invitation link, reaches replicas that have key addresses.
+//! How a guest, who has only a link to the cluster, reaches replicas that have key addresses.
 
 use super::config::{RELAYS_MAX, read_config};
 use super::consent::ask_for_consent;
@@ -19,7 +19,7 @@ const UDP: &str = "udp=";
 const HINTED_RELAYS_MAX: usize = 3;
 const ADDRESSES_MAX: usize = 2;
 
-/// The relays and address records in an invitation link, and the unsigned direct addresses of its
+/// The relays and address records in a link to a cluster, and the unsigned direct addresses of its
 /// first key address.
 #[derive(Debug)]
 pub struct GuestRoutes {

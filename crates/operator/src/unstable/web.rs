@@ -41,7 +41,7 @@
 pub use outvote_gateway::{Gateway, Statements, read_routes, with_slot};
 pub use outvote_gateway::{extract, file_headers, listener_slots, submission};
 #[doc(inline)]
-pub use outvote_node::{public_url, schema};
+pub use outvote_node::schema;
 
 /// The errors that every application's routes need, in the common JSON format.
 pub mod errors {

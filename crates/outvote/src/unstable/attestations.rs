@@ -15,4 +15,4 @@
 //! ```
 
 pub use outvote_node::extension::{Attestation, Subject, attest, signed_changes};
-pub use outvote_types::news::{MembershipGossip, PendingChange};
+pub use outvote_types::news::MembershipGossip;

@@ -162,7 +162,7 @@ files! {
     ClientIdentities = "client/identities", Copied, Returned, Kept, StopsFeature, NoHistory;
     /// The latest committee that a client has learnt.
     ClientCommittee = "client/committee.toml", Copied, Returned, Kept, StopsFeature, NoHistory;
-    /// The URL of the web app, for invitation links.
+    /// The URL of the web app, for links to the cluster.
     ClientWebAddress = "client/web-address", Copied, Returned, Kept, StopsFeature, NoHistory;
     /// The clusters after which the users' files may be named.
     ClientEarlierClusters = "client/earlier-clusters", Copied, Returned, Kept, StopsFeature, NoHistory;

@@ -112,7 +112,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         // committee belongs to this cluster.
         "first_committee": hex::encode(encode(lineage.first())),
         "borders": lineage.proofs().iter().map(|proof| hex::encode(encode(proof))).collect::<Vec<_>>(),
-        // Lets a command-line client join with only an invitation link. The operator's comments are
+        // Lets a command-line client join with only a web address. The operator's comments are
         // removed from the file.
         "committee_file": text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"),
         "public_url": own_public_url(&handle),

@@ -77,28 +77,6 @@ fn closing_offset(opening: char, after: &str) -> Option<usize> {
     after.find(ends_pair).filter(|offset| after[*offset..].starts_with(closing))
 }
 
-/// Restores the invisible characters that earlier versions wrote as `\u{..}` and [`escape`] now
-/// keeps. A text in plain ASCII is left alone, because there the code was typed by its author.
-#[must_use]
-pub fn restore_escaped(text: &str) -> Cow<'_, str> {
-    if text.is_ascii() || !text.contains("\\u{") {
-        return Cow::Borrowed(text);
-    }
-    let mut parts = text.split("\\u{");
-    let mut restored = parts.next().unwrap_or_default().to_string();
-    for part in parts {
-        let code = part.split_once('}').and_then(|(digits, rest)| {
-            let character = char::from_u32(u32::from_str_radix(digits, 16).ok()?)?;
-            (is_hidden(character) && !character.is_control()).then_some((character, rest))
-        });
-        match code {
-            Some((character, rest)) => restored.extend([character].into_iter().chain(rest.chars())),
-            None => restored.extend(["\\u{", part]),
-        }
-    }
-    if escape_lines(&restored, 0) == restored { Cow::Owned(restored) } else { Cow::Borrowed(text) }
-}
-
 /// Escapes multi-line text, keeping its tabs and line feeds. Every line after the first is indented
 /// by `indent` spaces, so that it cannot be mistaken for the start of another message. A carriage
 /// return before a line feed is dropped, since it has no effect.
@@ -177,7 +155,8 @@ fn push_escaped(character: char, escaped: &mut String) {
 /// Returns true for characters that are unsafe in a terminal: control characters (which start
 /// escape sequences), line separators, bidirectional controls and zero-width characters. Joiners,
 /// variation selectors and fillers are excluded, because some scripts and emoji need them.
-fn is_hidden(character: char) -> bool {
+#[must_use]
+pub fn is_hidden(character: char) -> bool {
     matches!(
         character,
         '\u{0}'..='\u{1f}'

@@ -6,5 +6,5 @@ mod joiners;
 mod names;
 pub mod pasted;
 
-pub use escape::{escape, escape_lines, escape_name, is_unseen, restore_escaped};
+pub use escape::{escape, escape_lines, escape_name, is_hidden, is_unseen};
 pub use names::{MAX_NAME_BYTES, composed, is_name};

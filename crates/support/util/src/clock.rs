@@ -13,9 +13,3 @@ pub fn now_us() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
 }
-
-/// Returns true if a timestamp is more than a minute in the future, so that some clock was wrong.
-#[must_use]
-pub fn is_in_future(time_us: u64) -> bool {
-    time_us > now_us().saturating_add(60 * SECOND_US)
-}

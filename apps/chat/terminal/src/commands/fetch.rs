@@ -54,7 +54,7 @@ impl Fetch {
             }
         };
         let path = self.to.unwrap_or_else(|| free_name(&file.name));
-        let path = if path == Path::new("-") { os::STDOUT_PATH.into() } else { path };
+        let path = if path == Path::new("-") { "/dev/stdout".into() } else { path };
         let progress = context.transfer_progress();
         let digest = match claim_stdout(&path) {
             Some(stdout) => reader.write_file(&room, &entry, &stdout, &path, progress).await?,

@@ -10,7 +10,7 @@ use outvote_chat::import::{LogTime, read_stamp};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::view::{ChangeItem, Item, MessageItem, People};
 use outvote_operator::unstable::console::note;
-use outvote_util::clock::{DAY_US, is_in_future};
+use outvote_util::clock::{DAY_US, SECOND_US, now_us};
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdout};
 
@@ -206,4 +206,9 @@ pub(crate) fn day_line(day: u64) -> String {
 pub(crate) fn clock(time_us: u64) -> String {
     let minutes = time_us % DAY_US / MINUTE_US;
     format!("{:02}:{:02}", minutes / 60, minutes % 60)
+}
+
+/// Returns true if a timestamp is more than a minute in the future, so that some clock was wrong.
+pub(crate) fn is_in_future(time_us: u64) -> bool {
+    time_us > now_us().saturating_add(60 * SECOND_US)
 }

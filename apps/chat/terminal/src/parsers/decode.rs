@@ -1,7 +1,9 @@
-//! Decodes a log file's bytes into text, and strips formatting codes.
+//! Decodes a log file's bytes into text, strips formatting codes, and undoes old escapes.
 
 use encoding_rs::Encoding;
 use encoding_rs_io::{DecodeReaderBytes, DecodeReaderBytesBuilder};
+use outvote_text::{escape_lines, is_hidden};
+use std::borrow::Cow;
 use std::io::{BufReader, Read};
 
 /// A reader that transcodes a log to UTF-8, if the log's encoding is known.
@@ -18,6 +20,27 @@ pub fn decoded<R: Read>(reader: R, encoding: Option<&str>) -> Result<Decoded<R>,
     let mut builder = DecodeReaderBytesBuilder::new();
     builder.encoding(encoding).bom_override(true).strip_bom(true).utf8_passthru(true);
     Ok(BufReader::new(builder.build(reader)))
+}
+
+/// Restores the invisible characters that earlier versions wrote as `\u{..}` and `chat history` now
+/// keeps. A text in plain ASCII is left alone, because there the code was typed by its author.
+pub(super) fn restore_escaped(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() || !text.contains("\\u{") {
+        return Cow::Borrowed(text);
+    }
+    let mut parts = text.split("\\u{");
+    let mut restored = parts.next().unwrap_or_default().to_string();
+    for part in parts {
+        let code = part.split_once('}').and_then(|(digits, rest)| {
+            let character = char::from_u32(u32::from_str_radix(digits, 16).ok()?)?;
+            (is_hidden(character) && !character.is_control()).then_some((character, rest))
+        });
+        match code {
+            Some((character, rest)) => restored.extend([character].into_iter().chain(rest.chars())),
+            None => restored.extend(["\\u{", part]),
+        }
+    }
+    if escape_lines(&restored, 0) == restored { Cow::Owned(restored) } else { Cow::Borrowed(text) }
 }
 
 /// Removes IRC and ANSI formatting codes, such as bold and colours, from the text.

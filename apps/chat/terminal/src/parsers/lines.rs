@@ -1,14 +1,13 @@
 //! Reads the messages of an IRC log or a chat transcript, line by line.
 
 use super::days::Days;
-use super::decode::without_formatting;
+use super::decode::{restore_escaped, without_formatting};
 use super::forms::{ParsedLine, UserMessage, classify_line, names_half_of_day};
 use super::transcript::{TranscriptMessage, is_note, read_heading};
 use super::twelve_hours::TwelveHours;
 use outvote_chat::import::{LogDay, LogTime, Message};
 use outvote_chat::view::UNKNOWN_KIND;
 use outvote_chat::{MAX_TEXT_BYTES, is_name};
-use outvote_text::restore_escaped;
 use std::collections::VecDeque;
 use std::io::BufRead;
 

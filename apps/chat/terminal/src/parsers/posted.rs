@@ -1,13 +1,13 @@
 //! Deduplicates an import against the messages that are already in the room.
 
-use super::decode::without_formatting;
+use super::decode::{restore_escaped, without_formatting};
 use super::forms::without_signs;
 use super::namesakes::without_tag;
 use super::repeated_export::{Comparable, Differences, find_copies};
 use outvote_chat::import::{LogTime, Message, read_stamp};
 use outvote_chat::view::VIA;
 use outvote_chat::{MAX_NAME_BYTES, composed, is_name};
-use outvote_text::{escape, restore_escaped};
+use outvote_text::escape;
 use std::collections::BTreeMap;
 
 /// The start of the suffix for an imported nickname that another user already has, as in `oak

@@ -6,15 +6,14 @@ use super::marks::mark_lines;
 use super::rows::wrap_rows;
 use super::state::State;
 use crate::display::{
-    UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, quote_with_name, result_lines,
-    room_title, written_remark,
+    UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, is_in_future, quote_with_name,
+    result_lines, room_title, written_remark,
 };
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{DeliveryStatus, Item, MessageItem, Outgoing};
 use outvote_chat_client::internal::poll_text;
 use outvote_operator::unstable::commands::MemberStatus;
-use outvote_util::clock::is_in_future;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Modifier, Style};

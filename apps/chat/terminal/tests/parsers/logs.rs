@@ -206,6 +206,15 @@ fn a_transcript_of_this_chat_can_be_parsed() {
     assert_eq!(told(transcript), expected);
 }
 
+#[test]
+fn an_old_transcript_regains_only_the_invisible_characters_that_are_safe() {
+    let read = |text: &str| messages(format!("--- 2026-12-14 (UTC) ---\n20:01 ada: {text}\n").as_bytes());
+    assert_eq!(read("\u{5d0}\\u{200f}!")[0].text, "\u{5d0}\u{200f}!");
+    for kept in ["typed \\u{200f}", "\u{5d0}\\u{202e}!", "\u{5d0}\\u{1b}!", "\u{5d0}\\u{20}!"] {
+        assert_eq!(read(kept)[0].text, kept);
+    }
+}
+
 // Faults: F-M07
 #[test]
 fn a_malformed_line_is_reported_and_parsing_continues() {

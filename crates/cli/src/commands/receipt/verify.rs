@@ -130,7 +130,8 @@ fn check_text(text: &str, known: &CommitteeChain) -> Result<Checked, String> {
 }
 
 fn check_receipt(text: &str, known: &CommitteeChain) -> Result<Checked, String> {
-    let (text, digits) = proof_file::without_secret(text);
+    // The web app adds this field to the proof of an encrypted message.
+    let (text, digits) = proof_file::without_field(text, "secret");
     let Ok(saved_secret) = digits.as_deref().map(secret).transpose() else {
         return Err(
             "its `secret` is not 64 hexadecimal digits. Ask for the file again, as an attachment".into()

@@ -1,7 +1,7 @@
 //! Collects the servers' directories, and derives one committee file from them.
 //!
-//! The search sends an `Inspect` request for `directory` to the public port of each replica in an
-//! invitation link. Replicas apply the same rate limit as to `status` requests. The response is
+//! The search sends an `Inspect` request for `directory` to the public port of each replica in a
+//! cluster locator. Replicas apply the same rate limit as to `status` requests. The response is
 //! JSON with `first_committee_file` (the first committee and any handovers) and `members`
 //! (`link_key`, `address`, `http` and `name`).
 //!

@@ -173,13 +173,6 @@ impl Archive {
         floor.oldest = floor.oldest.max(below);
     }
 
-    /// Returns the first block that has not been pruned. It is below [`oldest`](Self::oldest) if a
-    /// state transfer has left a gap.
-    #[must_use]
-    pub fn first_kept(&self) -> Sequence {
-        self.pending.lock().floor.kept
-    }
-
     /// Updates the archive after a state transfer installed `checkpoint`. If the replaced state was
     /// wrong rather than just outdated, `outvoted` is the block that it had reached.
     pub(crate) fn on_state_installed(&self, checkpoint: Sequence, outvoted: Option<Sequence>) {

@@ -259,8 +259,7 @@ fn quorum(report: &ClusterStatus, home: &Path) -> Finding {
         ),
         (true, true) => format!(
             "too many replicas can never vote again, so this demo cannot commit any more. To start \
-             over, stop the demo and delete its directory, {}. This deletes all of its messages, names \
-             and keys",
+             over, stop the demo and delete its directory, {}. This deletes all of its data and keys",
             demo_directory(home).display()
         ),
     };

@@ -1,7 +1,7 @@
 //! The `[https]` section of `config/config.toml`.
 //!
 //! The section's URL is put first in `network.http_hosts`, so the cross-site guard, the signed
-//! profile and invitation links need no second source of host names.
+//! profile and links to the cluster need no second source of host names.
 
 use crate::process::NodeError;
 use serde::{Deserialize, Serialize};

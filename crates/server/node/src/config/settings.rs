@@ -169,8 +169,7 @@ impl Settings {
         self.https.as_ref().map_or(Ok(()), HttpsConfig::check)
     }
 
-    /// Puts the HTTPS URL first among the accepted hosts, because invitation links lead to the
-    /// first one.
+    /// Puts the HTTPS URL first among the accepted hosts, because links lead to the first one.
     #[cfg_attr(not(feature = "http"), allow(unused_mut, reason = "only the HTTP server has hosts"))]
     pub(crate) fn with_https_host(mut self) -> Self {
         #[cfg(feature = "http")]

@@ -114,7 +114,7 @@ pub fn liar_refusal(
     let remedy = if others.len() - voteless.len() < needed {
         format!(
             "those replicas can never vote again: to try another liar, stop the demo, delete its \
-             directory {} and start it again. This deletes all of its messages, names and keys",
+             directory {} and start it again. This deletes all of its data and keys",
             demo_directory(home).display()
         )
     } else if let Some(id) = lying.first() {

@@ -140,13 +140,13 @@ impl CoreReport {
     }
 }
 
-/// W3: records the timestamp that new messages receive, if it is ahead of the clocks. Returns true
+/// W3: records the timestamp that new blocks receive, if it is ahead of the clocks. Returns true
 /// if the report changed.
 fn renew_date(report: &mut Status, me: ReplicaId, committed: WallTime) -> bool {
     let dated_us = dated_ahead(report, me, committed);
     if dated_us.is_some() && report.dated_us.is_none() {
         tracing::warn!(
-            "new messages get a timestamp in the future, because the replicas' clocks were once ahead. \
+            "new blocks get a timestamp in the future, because the replicas' clocks were once ahead. \
              The agreed time never goes back, so it stays at that date until the clocks catch up \
              (`Status::dated_us` has the date)"
         );

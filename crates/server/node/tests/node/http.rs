@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream};
 
-/// As long as a page of a room's history can be.
+/// The length of a large response.
 const LONG: usize = 3 << 20;
 /// What answers that nobody reads may take together, with something for the parts that need no
 /// room.

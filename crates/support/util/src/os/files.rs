@@ -8,9 +8,6 @@ use std::os::unix::fs::{FileExt, FileTypeExt as _, MetadataExt as _};
 use std::os::windows::fs::{FileExt, OpenOptionsExt as _};
 use std::path::Path;
 
-/// The path that stands for standard output. [`stdout_at`] understands it on Windows too.
-pub const STDOUT_PATH: &str = "/dev/stdout";
-
 /// Reads and writes at an offset. On Windows this moves the file's cursor, so do not use `Read` or
 /// `Write` on the same handle. Every method returns the operating system's errors.
 pub trait FileAt {
@@ -87,11 +84,11 @@ pub fn allocated_bytes(metadata: &Metadata) -> u64 {
     cfg_select! { unix => metadata.blocks() * 512, windows => metadata.len() }
 }
 
-/// Returns a handle to standard output if `path` names it. On Unix, it returns `None` for a
-/// terminal or another character device, which can simply be opened again.
+/// Returns a handle to standard output if `path` names it, as `/dev/stdout` does even on Windows.
+/// On Unix, it returns `None` for a terminal or another character device, which can be reopened.
 #[must_use]
 pub fn stdout_at(path: &Path) -> Option<File> {
-    let is_named = path == Path::new(STDOUT_PATH);
+    let is_named = path == Path::new("/dev/stdout");
     #[cfg(unix)]
     {
         let stdout = File::from(std::os::fd::AsFd::as_fd(&io::stdout()).try_clone_to_owned().ok()?);

@@ -57,7 +57,7 @@ pub struct Status {
     /// do not, no clock is reported as wrong.
     #[serde(default = "clocks_agree_by_default")]
     pub clocks_agree: bool,
-    /// The timestamp that new messages receive, in microseconds since the Unix epoch, if it is
+    /// The timestamp that new blocks receive, in microseconds since the Unix epoch, if it is
     /// ahead of the replicas' clocks. The agreed time never decreases, so after wrong clocks have
     /// been corrected, it stands still until real time catches up.
     pub dated_us: Option<u64>,

@@ -16,7 +16,7 @@ use outvote_directory::{ReplicaFile, Restore};
 use outvote_ledger::{Application, import_checkpoint};
 use outvote_storage::DataDir;
 use outvote_types::handover::origin_of;
-use outvote_types::{Certificate, CheckpointCertificate, SignedHeader};
+use outvote_types::{Certificate, CheckpointCertificate};
 use outvote_util::os::Lock;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -200,12 +200,6 @@ impl Backup {
     #[must_use]
     pub fn blob_directory(&self) -> PathBuf {
         self.dir.join(DIRECTORY_NAME)
-    }
-
-    /// Returns the last block's header, or `None` if the cluster had no block.
-    #[must_use]
-    pub const fn last_header(&self) -> Option<&SignedHeader> {
-        self.proven.header.as_ref()
     }
 
     /// Returns the last block's COMMIT certificate. A block needs none if it is the stable
