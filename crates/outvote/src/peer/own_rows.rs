@@ -12,7 +12,9 @@ use std::marker::PhantomData;
 /// edits and deletes her own rows, and everybody reads all rows.
 ///
 /// A row's key is the `K` that its author has chosen, together with the author's verified key. The
-/// logic has a fixed name, so a new version of your app needs no switch.
+/// logic's name follows from the table's name and types. If you append a variant to an enum in `V`,
+/// the voters therefore switch together, and other new versions of your app need no switch. A
+/// `Deserialize` that you write yourself must accept the same values in every version.
 ///
 /// You can replace it with your own [`StateMachine`] later, and keep the data. Use the same table,
 /// `Output`, `Query`, `Response` and `Error`, and a command whose first variant is like
@@ -74,9 +76,12 @@ where
         Ok(self.rows().changes(state, from))
     }
 
-    // Groups store this name, so the effect of `apply` must never change.
+    // Groups store this name, so the effect of `apply` must never change. The types are part of it,
+    // because an older program rejects a new variant that a newer one stores.
     fn logic(&self) -> Logic {
-        Logic::named("outvote-own-rows-1")
+        let shape = TableList::shape_of(self.rows());
+        let types = serde_json::json!([shape.key, shape.value, shape.types]);
+        Logic::named(&format!("outvote-own-rows-1 {} {types}", self.table))
     }
 
     fn tables(&self, tables: &mut TableList) {

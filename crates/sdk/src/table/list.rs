@@ -20,8 +20,10 @@ impl TableList {
         list
     }
 
-    /// Adds a table to the list.
-    pub fn add<K: Key, V: Codec>(&mut self, table: Table<K, V>) -> &mut Self {
+    /// Returns the shapes of a table's keys and values.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn shape_of<K: Key, V: Codec>(table: Table<K, V>) -> TableShape {
         let mut tracer = Tracer::default();
         let value = tracer.trace(V::shape_probe());
         let former = table.former.iter().flatten();
@@ -29,7 +31,12 @@ impl TableList {
         let mut shape = TableShape::new(K::key_shape().0, value, tracer.types);
         shape.former = former;
         shape.is_tracked = table.is_tracked;
-        self.tables.push((table.name(), shape));
+        shape
+    }
+
+    /// Adds a table to the list.
+    pub fn add<K: Key, V: Codec>(&mut self, table: Table<K, V>) -> &mut Self {
+        self.tables.push((table.name(), Self::shape_of(table)));
         if table.is_tracked && !self.tables.iter().any(|(name, _)| *name == CHANGES.name()) {
             self.add(CHANGES).add(REVISIONS).add(SCANS);
         }

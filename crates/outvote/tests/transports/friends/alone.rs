@@ -64,6 +64,23 @@ async fn a_pending_command_that_this_program_cannot_decode_is_listed_as_an_error
     newer.stop().await;
 }
 
+/// Returns the logic of `OwnRows` for values of an enum with these variants.
+macro_rules! logic_of_rows {
+    ($table:literal, $($variant:ident),*) => {{
+        #[derive(serde::Serialize, serde::Deserialize)]
+        enum Message { $($variant),* }
+        OwnRows::<u8, Message>::new($table).logic()
+    }};
+}
+
+#[test]
+fn own_rows_that_would_store_different_rows_have_different_logic() {
+    let first = logic_of_rows!("rows", Text);
+    assert_eq!(first, logic_of_rows!("rows", Text));
+    assert_ne!(first, logic_of_rows!("rows", Text, Picture));
+    assert_ne!(first, logic_of_rows!("others", Text));
+}
+
 /// Keeps a total, which the program with `is_wrong` computes wrongly.
 struct Sum<const QUERY_VERSION: u16> {
     is_wrong: bool,
