@@ -8,7 +8,7 @@ import type { Plugin } from 'vite';
 import { DOCUMENTS_PATH, readDocuments } from './src/lib/stage/documents.ts';
 
 /** The pages of `docs/` that are served, as `manual/NAME.html`. */
-export const PAGES = ['tutorial', 'your-application', 'deploy', 'performance', 'trust'];
+export const PAGES = ['tutorial', 'your-application', 'deploy', 'performance', 'bft'];
 
 const STYLE = `:root { color-scheme: light dark; font: 16px/1.55 system-ui, sans-serif; }
 body { max-width: 46rem; margin: 0 auto; padding: 1rem; overflow-wrap: break-word; }

@@ -77,7 +77,7 @@
     <ul class="needs">
       {#each NEEDS as [when, take] (when)}<li><span>{when}</span><b>{take}</b></li>{/each}
     </ul>
-    <p>{@render onward('Compare the guarantees', 'trust')}</p>
+    <p>{@render onward('Compare the guarantees', 'bft')}</p>
   </div>
 </details>
 <p class="other-names">
