@@ -2,7 +2,8 @@
 
 use outvote::unstable::settings::Section;
 use serde::{Deserialize, Serialize};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
+use url::{Host, Url};
 
 /// The push services of Chrome, Chromium, Safari, Firefox and Edge, and a UnifiedPush service.
 const DEFAULT_HOSTS: [&str; 6] = [
@@ -83,9 +84,20 @@ impl PushConfig {
     /// Returns the address of `test_origin`, or `None` unless it is a valid loopback origin.
     #[must_use]
     pub fn test_address(&self) -> Option<SocketAddr> {
-        let (scheme, address) = self.test_origin.as_ref()?.split_once("://")?;
-        let address: SocketAddr = address.parse().ok()?;
-        (matches!(scheme, "http" | "https") && address.ip().is_loopback()).then_some(address)
+        let url = self.test_url()?;
+        let ip = match url.host()? {
+            Host::Ipv4(ip) => IpAddr::V4(ip),
+            Host::Ipv6(ip) => IpAddr::V6(ip),
+            Host::Domain(_) => return None,
+        };
+        ip.is_loopback().then_some(SocketAddr::new(ip, url.port_or_known_default()?))
+    }
+
+    /// Returns `test_origin`, or `None` unless it has only a web scheme, a host and a port.
+    pub(super) fn test_url(&self) -> Option<Url> {
+        let url = Url::parse(self.test_origin.as_ref()?).ok()?;
+        let is_origin = url.as_str() == format!("{}/", url.origin().ascii_serialization());
+        (matches!(url.scheme(), "http" | "https") && is_origin).then_some(url)
     }
 }
 
@@ -100,8 +112,7 @@ impl Section for PushConfig {
                  or *.push.apple.com"
             ));
         }
-        let contact = self.contact.strip_prefix("mailto:").or_else(|| self.contact.strip_prefix("https://"));
-        if contact.is_none_or(|rest| !rest.contains('.') || rest.contains(char::is_whitespace)) {
+        if !is_contact(&self.contact) {
             return Err("push.contact must be a mailto: or https:// URL with a public domain, such as \
                         mailto:ada@example.org"
                 .into());
@@ -122,6 +133,14 @@ impl Section for PushConfig {
             None => Ok(()),
         }
     }
+}
+
+/// Tokens carry the contact as it was written, so its scheme must be spelled exactly.
+fn is_contact(text: &str) -> bool {
+    let Ok(url) = Url::parse(text) else { return false };
+    let is_mail = text.starts_with("mailto:") && url.path().contains('.');
+    let is_site = text.starts_with("https://") && url.host_str().is_some_and(|host| host.contains('.'));
+    (is_mail || is_site) && !text.contains(char::is_whitespace)
 }
 
 fn is_host_pattern(pattern: &str) -> bool {

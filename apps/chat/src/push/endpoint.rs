@@ -4,6 +4,7 @@
 use super::PushConfig;
 use axum::http::Uri;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use url::Url;
 
 /// An endpoint that the configuration allows.
 pub(super) struct Endpoint {
@@ -12,6 +13,8 @@ pub(super) struct Endpoint {
     pub(super) host: String,
     /// The scheme, host and any non-default port, which is the audience of a VAPID token.
     pub(super) origin: String,
+    /// False only for `push.test_origin`.
+    pub(super) uses_tls: bool,
     /// The address of `push.test_origin`, if this endpoint belongs to it.
     pub(super) test_address: Option<SocketAddr>,
 }
@@ -19,29 +22,27 @@ pub(super) struct Endpoint {
 impl Endpoint {
     /// Parses an endpoint. Returns `None` if it is malformed or not allowed.
     pub(super) fn check(endpoint: &str, config: &PushConfig) -> Option<Self> {
+        let parsed = Url::parse(endpoint).ok()?;
+        let host = parsed.host_str()?;
+        // The request keeps the endpoint's own spelling, because its path is the service's token.
+        // `Url` repairs its input, so the request must name exactly the host and port that are
+        // checked here. That also rules out credentials and encoded hosts.
         let url: Uri = endpoint.parse().ok()?;
-        // The authority includes any credentials and port, so those fail both comparisons below.
-        let scheme = url.scheme_str()?;
         let authority = url.authority()?.as_str().to_ascii_lowercase();
-        let origin = format!("{scheme}://{authority}");
-        if config.test_origin.as_ref() == Some(&origin) {
-            let address = config.test_address()?;
-            return Some(Self { url, host: address.ip().to_string(), origin, test_address: Some(address) });
+        if authority != host && authority != format!("{host}:{}", parsed.port_or_known_default()?) {
+            return None;
         }
-        let host = authority.strip_suffix(":443").unwrap_or(&authority);
+        let origin = parsed.origin().ascii_serialization();
+        let uses_tls = parsed.scheme() == "https";
+        if config.test_url().is_some_and(|test| test.origin() == parsed.origin()) {
+            let address = config.test_address()?;
+            let host = address.ip().to_string();
+            return Some(Self { url, host, origin, uses_tls, test_address: Some(address) });
+        }
         let is_name = host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
-        let is_allowed =
-            scheme == "https" && is_name && config.hosts.iter().any(|entry| matches(entry, host));
-        is_allowed.then(|| Self {
-            url,
-            host: host.into(),
-            origin: format!("https://{host}"),
-            test_address: None,
-        })
-    }
-
-    pub(super) fn uses_tls(&self) -> bool {
-        self.origin.starts_with("https:")
+        let is_listed = config.hosts.iter().any(|entry| matches(entry, host));
+        let is_allowed = uses_tls && parsed.port().is_none() && is_name && is_listed;
+        is_allowed.then(|| Self { url, host: host.into(), origin, uses_tls, test_address: None })
     }
 }
 

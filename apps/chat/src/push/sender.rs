@@ -144,7 +144,7 @@ impl<N: Network> Sender<N> {
             None => candidates(self.network.resolve(&endpoint.host).await.map_err(Failure::unavailable)?),
         };
         let (last, others) = addresses.split_last().ok_or(Failure::AddressNotAllowed)?;
-        let tls_name = endpoint.uses_tls().then_some(endpoint.host.as_str());
+        let tls_name = endpoint.uses_tls.then_some(endpoint.host.as_str());
         for address in others {
             if let Ok(Ok(stream)) = timeout(ADDRESS_TIMEOUT, self.network.connect(*address, tls_name)).await {
                 return Ok(stream);

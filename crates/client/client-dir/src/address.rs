@@ -18,6 +18,8 @@ pub struct PublicAddress {
 impl PublicAddress {
     /// Parses `HOST:PORT`. The error explains what is wrong with the text.
     pub fn parse(text: &str) -> Result<Self, String> {
+        // The text goes into the committee file as it is, and then to the system's resolver. `url`
+        // would accept spellings that only browsers understand.
         let (host, port) = text.rsplit_once(':').ok_or(EXPECTED_FORMAT)?;
         let port: u16 = port.parse().map_err(|_| EXPECTED_FORMAT)?;
         let ip = match text.parse::<SocketAddr>() {

@@ -381,6 +381,7 @@ fn members(text: &str, top: &Fields<'_>) -> Result<Members, CommitteeFileError> 
 }
 
 /// Returns true if `text` has the form `host:port`.
+// All releases must accept the same addresses, so this cannot follow the `url` crate's verdicts.
 #[must_use]
 pub fn is_address(text: &str) -> bool {
     text.rsplit_once(':').is_some_and(|(host, port)| {

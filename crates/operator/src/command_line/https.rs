@@ -4,6 +4,7 @@ use crate::common::failure::Failure;
 use crate::common::output::confirm;
 use crate::overlay::Endpoint;
 use crate::service::system_install_command;
+use axum::http::Uri;
 use clap::Args;
 use outvote::{Node, NodeDir};
 use outvote_https::{Error, Server};
@@ -176,7 +177,9 @@ fn failure(error: Error) -> Failure {
     }
 }
 
+/// Keeps the text as it was written, because it names the folder of the ACME account.
 fn https_url(text: &str) -> Result<String, &'static str> {
-    let is_url = text.strip_prefix("https://").is_some_and(|rest| !rest.is_empty() && !rest.starts_with('/'));
+    // The ACME client parses it as a `Uri`.
+    let is_url = text.parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
     is_url.then(|| text.into()).ok_or("give a URL that starts with https://")
 }

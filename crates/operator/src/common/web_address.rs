@@ -8,6 +8,7 @@ use outvote_client_dir::connection;
 use outvote_node::Settings;
 use outvote_node::web_url;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use url::Url;
 
 /// Where a replica serves the web app on its own machine by default.
 pub const DEFAULT_URL: &str = "http://127.0.0.1:4000";
@@ -32,7 +33,6 @@ pub fn of_home(home_dir: &HomeDir) -> Result<Option<String>, Failure> {
     if !has_replica {
         urls.extend(plain);
     }
-    let is_stopped = |url: &String| url.strip_prefix("http://").is_some_and(connection::is_stopped);
     Ok(urls.iter().find(|url| !is_stopped(url)).or(urls.first()).cloned())
 }
 
@@ -58,6 +58,15 @@ pub fn local_url(mut listen: SocketAddr) -> String {
 
 /// Returns true if the URL leads every machine to itself.
 pub fn is_local(url: &str) -> bool {
-    let authority = url.split('/').nth(2).unwrap_or_default();
-    is_loopback_address(authority) || is_loopback_address(&format!("{authority}:80"))
+    Url::parse(url).ok().as_ref().and_then(host_and_port).is_some_and(|address| is_loopback_address(&address))
+}
+
+/// Returns true if the URL leads to a plain HTTP server on this machine that is not running.
+fn is_stopped(url: &str) -> bool {
+    let url = Url::parse(url).ok().filter(|url| url.scheme() == "http");
+    url.as_ref().and_then(host_and_port).is_some_and(|address| connection::is_stopped(&address))
+}
+
+fn host_and_port(url: &Url) -> Option<String> {
+    Some(format!("{}:{}", url.host_str()?, url.port_or_known_default()?))
 }

@@ -1,4 +1,4 @@
-//! Reads an entry of `network.http_hosts` as a browser reads an address.
+//! Reads `https.host`, or an entry of `network.http_hosts`, as a browser reads an address.
 
 use std::net::Ipv6Addr;
 use url::{Host, Url};

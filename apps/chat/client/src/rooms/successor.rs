@@ -35,7 +35,7 @@ pub async fn find_successor(
 /// Switches the directory to the successor to which `link` leads, after its user has agreed.
 pub fn accept_successor(dir: &ClientDir, link: &str, successor: &Successor) -> Result<(), Error> {
     // The links that this directory makes later must not lead to a lost machine.
-    if let Some(url) = Invitation::web_address_in(link).filter(|url| link.contains(&format!("{url}/#"))) {
+    if let Some(url) = Invitation::web_address_in(link).filter(|url| is_written_in(link, url)) {
         dir.set_web_address(&url)?;
     }
     Ok(successor.accept(dir)?)
@@ -82,4 +82,11 @@ pub fn consent_needed(successor: &Successor) -> Error {
         describe_signer(successor)
     );
     Error::new(ErrorKind::Directory, message).with_remedy(Remedy::AcceptSuccessor)
+}
+
+/// Returns true if the text has a complete link to `web_address`, so that none of it was guessed.
+fn is_written_in(text: &str, web_address: &str) -> bool {
+    let prefix = format!("{web_address}/#");
+    let mut links = text.match_indices("http").filter_map(|(start, _)| url::Url::parse(&text[start..]).ok());
+    links.any(|link| link.as_str().starts_with(&prefix))
 }

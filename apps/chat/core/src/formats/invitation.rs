@@ -7,6 +7,7 @@ use super::is_name;
 use outvote_sdk::{Digest, KeyPair, PublicKey};
 use outvote_text::pasted;
 use std::fmt;
+use url::Url;
 
 /// The base32 alphabet. It has no look-alike letters, and no punctuation that could end a link.
 pub(crate) const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
@@ -157,6 +158,7 @@ impl Invitation {
     /// none, and a truncated link yields those that are complete.
     #[must_use]
     pub fn replicas_in(link: &str) -> Vec<String> {
+        // These are entries of a committee file, not URLs, and keep their exact spelling.
         let is_address = |text: &String| {
             text.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-_:[]".contains(sign))
                 && text.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok())
@@ -181,15 +183,16 @@ impl Invitation {
         let before = before.trim_end().strip_suffix(['#', '*'])?;
         let joined = before.replace(' ', "");
         let lowercase = joined.to_ascii_lowercase();
-        let (scheme, rest) = match lowercase.rfind("http://").max(lowercase.rfind("https://")) {
-            Some(start) => joined[start..].split_once("://")?,
+        let mut url = match lowercase.rfind("http://").max(lowercase.rfind("https://")) {
+            Some(start) => Url::parse(&joined[start..]),
             // Some messengers hide the scheme.
-            None => ("https", before.rsplit(|sign| !is_in_url(sign)).next()?),
-        };
-        let rest = rest.split('?').next()?.trim_end_matches('/');
-        let is_valid = !rest.is_empty() && rest.chars().all(|sign| is_in_url(sign) || "[]".contains(sign));
-        let url = format!("{}://{rest}", scheme.to_ascii_lowercase());
-        (is_valid && url != Self::NO_WEB_ADDRESS).then_some(url)
+            None => Url::parse(&format!("https://{}", before.rsplit(|sign| !is_in_url(sign)).next()?)),
+        }
+        .ok()?;
+        url.set_query(None);
+        let address = url.as_str().trim_end_matches('/');
+        let is_plain = address.chars().all(|sign| is_in_url(sign) || "[]".contains(sign));
+        (is_plain && address != Self::NO_WEB_ADDRESS).then(|| address.into())
     }
 }
 

@@ -11,6 +11,7 @@ fn invalid_push_settings_are_rejected_with_an_example() {
         ("contact = \"https://localhost\"", "mailto:ada@example.org"),
         ("test_origin = \"http://10.0.0.1:80\"", "loopback"),
         ("test_origin = \"http://localhost:80\"", "loopback"),
+        ("test_origin = \"http://127.0.0.1:80/push\"", "loopback"),
         ("interval_ms = 0", "push.interval_ms must be between"),
         ("contakt = \"\"", "did you mean `contact`?"),
     ] {

@@ -3,6 +3,7 @@
 use super::Finding;
 use crate::overlay::{Paths, RelayReport};
 use std::collections::BTreeSet;
+use url::Url;
 
 const ADD_A_RELAY: &str = "start a member that has a public address with --https, or restart every replica with \
      `--relays public` or `--relays URL`. After `--relays none`, a member's relay must be named by its URL too";
@@ -62,9 +63,8 @@ fn report_missing(id: usize, has_relay: bool) -> Finding {
 /// Relays are independent if their hosts differ. The public relays count as one.
 fn check_redundancy(working: &[&RelayReport]) -> Finding {
     let owner = |relay: &&RelayReport| {
-        let with_port = relay.url.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
-        let host = with_port.map_or(relay.url.as_str(), |(rest, _)| rest).rsplit('/').next();
-        host.filter(|_| !relay.public).map(str::to_owned)
+        let url = Url::parse(&relay.url).ok().filter(|_| !relay.public)?;
+        url.host_str().map(str::to_owned)
     };
     let message = match working.iter().map(owner).collect::<BTreeSet<_>>().len() {
         0 => "no relay works, so replicas on different networks may not reconnect after an address changes",

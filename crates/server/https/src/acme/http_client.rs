@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::net::TcpStream;
+use url::{Host, Url};
 
 /// The time limit for one request, from the DNS lookup to the end of the response.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
@@ -32,12 +33,15 @@ impl HttpClient {
     }
 
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> Result<Response<Full<Bytes>>, AnyError> {
-        let uri = request.uri().clone();
-        let authority = uri.authority().filter(|_| uri.scheme_str() == Some("https"));
-        let authority = authority.ok_or_else(|| format!("{uri} is not an https:// URL"))?;
-        let host = authority.host().trim_matches(['[', ']']);
-        let stream = TcpStream::connect((host, authority.port_u16().unwrap_or(443))).await?;
-        let stream = tls_client::handshake(self.tls, host, stream).await?;
+        let url = Url::parse(&request.uri().to_string())?;
+        let host = match url.host().filter(|_| url.scheme() == "https") {
+            // Neither the resolver nor TLS accepts brackets.
+            Some(Host::Ipv6(ip)) => ip.to_string(),
+            Some(host) => host.to_string(),
+            None => return Err(format!("{url} is not an https:// URL").into()),
+        };
+        let stream = TcpStream::connect((host.as_str(), url.port().unwrap_or(443))).await?;
+        let stream = tls_client::handshake(self.tls, &host, stream).await?;
         let response = exchange(stream, request).await?.map(Full::new);
         if matches!(response.status(), StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE) {
             let header = response.headers().get(RETRY_AFTER);

@@ -30,6 +30,7 @@ pub(crate) struct Store {
 
 impl Store {
     pub(crate) fn new(home: &Path, authority: &Authority, host: &HttpsHost) -> Self {
+        // Existing accounts are stored under the URL as it was written, so it is not normalised.
         let url = authority.directory.trim_start_matches("https://");
         let directory = home.join(ReplicaFile::HttpsFolder).join(file_name(url));
         let name = file_name(host.name());

@@ -3,18 +3,15 @@
 //! The section's URL is put first in `network.http_hosts`, so the cross-site guard, the signed
 //! profile and links to the cluster need no second source of host names.
 
+#[cfg(feature = "http")]
+pub use super::https_host::HttpsHost;
+#[cfg(feature = "http")]
 use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
-use std::fmt;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
-use std::path::{Path, PathBuf};
-use std::str::FromStr;
-
-/// The port that browsers use when an `https://` URL names none.
-const DEFAULT_PORT: u16 = 443;
-/// The longest DNS name, and the longest label between its dots.
-const NAME_BYTES_MAX: usize = 253;
-const LABEL_BYTES_MAX: usize = 63;
+use std::net::SocketAddr;
+#[cfg(feature = "http")]
+use std::path::Path;
+use std::path::PathBuf;
 
 /// How a replica serves its web app over HTTPS. Without `cert` and `behind_proxy`, the certificate
 /// comes from an ACME authority.
@@ -95,118 +92,9 @@ impl HttpsConfig {
     }
 }
 
-/// The DNS name or IP address, and the port, under which users open a replica over HTTPS.
+/// The host under which users open a replica over HTTPS. A build without the feature `http` serves
+/// nothing there, so it keeps the text without parsing it.
+#[cfg(not(feature = "http"))]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
-pub struct HttpsHost {
-    name: String,
-    port: u16,
-}
-
-impl HttpsHost {
-    /// Returns the lowercase DNS name, or the IP address without brackets.
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// Returns the IP address, or `None` for a DNS name.
-    #[must_use]
-    pub fn ip(&self) -> Option<IpAddr> {
-        self.name.parse().ok()
-    }
-
-    /// Returns the port, which is 443 by default.
-    #[must_use]
-    pub const fn port(&self) -> u16 {
-        self.port
-    }
-
-    /// Returns `HOST:PORT`, the form in which the replica announces it (H25).
-    #[must_use]
-    pub fn address(&self) -> String {
-        format!("{}:{}", self.bracketed(), self.port)
-    }
-
-    /// Returns the URL of the web app, without a trailing slash.
-    #[must_use]
-    pub fn url(&self) -> String {
-        format!("https://{self}")
-    }
-
-    fn bracketed(&self) -> String {
-        if self.name.contains(':') { format!("[{}]", self.name) } else { self.name.clone() }
-    }
-}
-
-impl fmt::Display for HttpsHost {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&if self.port == DEFAULT_PORT { self.bracketed() } else { self.address() })
-    }
-}
-
-impl FromStr for HttpsHost {
-    type Err = String;
-
-    /// Parses `HOST[:PORT]`, or the same text as an `https://` URL.
-    fn from_str(text: &str) -> Result<Self, String> {
-        let text = text.trim();
-        let text = text.strip_prefix("https://").unwrap_or(text);
-        let text = text.strip_suffix('/').unwrap_or(text);
-        if text.contains('/') {
-            return Err("give only a host and an optional port, such as app.example.org, without \
-                        http:// or a path"
-                .into());
-        }
-        let (host, port) = match text.rsplit_once(':') {
-            Some((host, port)) if !text.ends_with(']') && text.parse::<Ipv6Addr>().is_err() => {
-                let port = port.parse().ok().filter(|port| *port != 0);
-                (host, port.ok_or("the port must be a number between 1 and 65535")?)
-            }
-            _ => (text, DEFAULT_PORT),
-        };
-        let unbracketed = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
-        let name = match unbracketed.unwrap_or(host).parse::<IpAddr>() {
-            Ok(ip) if ip.to_canonical().is_unspecified() => {
-                return Err(format!("users cannot open {ip}: give this machine's public name or address"));
-            }
-            Ok(ip) => ip.to_canonical().to_string(),
-            Err(_) => dns_name(host)?,
-        };
-        Ok(Self { name, port })
-    }
-}
-
-fn dns_name(host: &str) -> Result<String, String> {
-    let name = host.strip_suffix('.').unwrap_or(host).to_ascii_lowercase();
-    let is_label = |label: &str| {
-        (1..=LABEL_BYTES_MAX).contains(&label.len())
-            && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
-            && !label.starts_with('-')
-            && !label.ends_with('-')
-    };
-    // Browsers read a name that ends in a number as an IP address.
-    let is_numeric =
-        name.rsplit('.').next().is_some_and(|last| last.bytes().all(|byte| byte.is_ascii_digit()));
-    if name.len() <= NAME_BYTES_MAX && name.split('.').all(is_label) && !is_numeric {
-        return Ok(name);
-    }
-    Err(format!(
-        "{host:?} is neither a DNS name nor an IP address. Give a name such as app.example.org, and write \
-         international names in Punycode (xn--)"
-    ))
-}
-
-impl TryFrom<String> for HttpsHost {
-    type Error = String;
-
-    fn try_from(text: String) -> Result<Self, String> {
-        text.parse()
-    }
-}
-
-impl From<HttpsHost> for String {
-    fn from(host: HttpsHost) -> Self {
-        host.to_string()
-    }
-}
+#[serde(transparent)]
+pub struct HttpsHost(String);

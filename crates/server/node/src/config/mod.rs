@@ -6,6 +6,8 @@ mod config_section;
 mod disk;
 mod environment;
 mod https;
+#[cfg(feature = "http")]
+mod https_host;
 mod keys;
 mod limits;
 mod log_filter;

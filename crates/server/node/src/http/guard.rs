@@ -164,8 +164,9 @@ impl Guard {
 /// are included.
 fn origins_of(address: &str) -> Vec<String> {
     let url = web_url(address);
-    let is_name = |(host, _): (&str, &str)| !is_address(host) && !host.eq_ignore_ascii_case("localhost");
-    let may_use_https = url.starts_with("http://") && address.rsplit_once(':').is_some_and(is_name);
+    let has_name = crate::host_setting::parse(address)
+        .is_some_and(|parsed| parsed.domain().is_some_and(|name| name != "localhost"));
+    let may_use_https = url.starts_with("http://") && has_name;
     std::iter::once(url).chain(may_use_https.then(|| format!("https://{address}"))).collect()
 }
 

@@ -91,6 +91,7 @@ impl Attester {
                 pages.extend(["127.0.0.1", "localhost", "[::1]"].map(|host| format!("{host}:{port}")));
             }
             if ip.is_unspecified() {
+                // The profile is signed, so the host keeps the committee file's exact spelling.
                 pages.extend(place.address.rsplit_once(':').map(|(host, _)| format!("{host}:{port}")));
             }
         }
