@@ -144,7 +144,7 @@ impl Invite {
             note(&format!(
                 "Send your friends this link together with the command that uses it: outvote join 'LINK' --as NAME\n\
                  The link does not open in a browser, because this chat has no public web address. For that, set up \
-                 HTTPS (docs/https.md), or pass an address with --page URL, such as {} for a browser on this machine.",
+                 HTTPS (docs/networks.md), or pass an address with --page URL, such as {} for a browser on this machine.",
                 context.web_address()?.as_deref().unwrap_or(links::DEFAULT_URL)
             ));
         }

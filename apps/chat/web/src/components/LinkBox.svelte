@@ -44,7 +44,7 @@
     {@render children()}
     {#if isLocal}<p class="t13 terms">
         This link only opens in a browser on this machine. For friends elsewhere, make a link with
-        <code>outvote chat invite</code>, or set up HTTPS as described in docs/https.md.
+        <code>outvote chat invite</code>, or set up HTTPS as described in docs/networks.md.
       </p>{:else if !address.startsWith('https:')}<p class="t13 terms">
         This address does not use HTTPS, so others on the network can intercept the chat, and your friends get no notifications.
         The machine's owner can fix this by setting up HTTPS.

@@ -7,7 +7,7 @@ use outvote_testkit::proxy::{Link, Proxy};
 use outvote_testkit::until_is;
 use std::net::{Ipv4Addr, SocketAddr};
 
-const MANUAL: &str = include_str!("../../../../../docs/https.md");
+const MANUAL: &str = include_str!("../../../../../docs/networks.md");
 const HOST: &str = "ada.tail1234.ts.net";
 const LISTEN: &str = "127.0.0.1:8443";
 

@@ -98,7 +98,7 @@ fn warn_of_plain_http(listener: &TcpListener) {
             %address,
             "the web app is served to other machines over plain HTTP, so anyone on the network path can \
              modify it and steal users' keys. Keep network.http on loopback and start with \
-             --https, as docs/https.md shows"
+             --https, as docs/networks.md shows"
         );
     }
 }
