@@ -13,7 +13,10 @@ pub(super) fn advice(home: &NodeDir, file: &CommitteeFile) -> String {
         .map(|config| config.host.url());
     let announced = file.http.iter().filter(|http| !http.is_empty()).map(|http| web_url(http));
     own.into_iter().chain(announced).find(|url| url.starts_with("https://")).map_or_else(
-        || "Phones need one member with --https. Without a domain, use a tunnel: see docs/networks.md.".into(),
+        || {
+            "Phones need one member with --https. Without a domain, use a tunnel: see docs/networks.md."
+                .into()
+        },
         |url| format!("Phones can join through invitation links that lead to {}", escape_name(&url)),
     )
 }

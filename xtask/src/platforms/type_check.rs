@@ -18,6 +18,6 @@ pub(super) fn run(tree: &Tree, triple: &str, selection: &[impl AsRef<OsStr>]) ->
         check.env("SDKROOT", tree.path("xtask/scripts"));
         // CI starts from nothing, so saving the compiler's state would only cost time.
         check.envs(is_ci().then_some(("CARGO_INCREMENTAL", "0")));
-        output(&mut check, &format!("the code does not compile for {triple}; see docs/platforms.md"))
+        output(&mut check, &format!("the code does not compile for {triple}; see docs/testing.md"))
     }))
 }

@@ -1,6 +1,6 @@
 //! Runs the commands in the deployment guide and the manual setup on five hosts.
 //!
-//! In those documents, a comment such as `<!-- test: every member -->` before each code block says
+//! In that page, a comment such as `<!-- test: every member -->` before each code block says
 //! who runs it. The test only does what the text asks the reader to do by hand: it substitutes the
 //! member's name, the token and the link, compares codes, and sends the public files between the
 //! members. `cargo install` is replaced by the binary under test. Without systemd, the service's
@@ -13,8 +13,7 @@ use serde_json::Value;
 use std::fs;
 
 const README: &str = include_str!("../../../../README.md");
-const DEPLOYMENT_GUIDE: &str = include_str!("../../../../docs/deploy.md");
-const MANUAL_SETUP: &str = include_str!("../../../../docs/reference/manual-setup.md");
+const DEPLOYMENT_PAGE: &str = include_str!("../../../../docs/deploy.md");
 const MEMBERS: [&str; 4] = ["ada", "ben", "cy", "dee"];
 const GUEST: &str = "eve";
 
@@ -193,9 +192,14 @@ impl Walkthrough {
     }
 }
 
+/// Splits the page into the deployment guide and the manual setup.
+fn guide_and_manual_setup() -> (&'static str, &'static str) {
+    DEPLOYMENT_PAGE.split_once("\n## Set up a cluster by hand").unwrap()
+}
+
 /// Splits the deployment guide into the creation of the cluster, and the steps after any setup.
 fn deployment_guide() -> (&'static str, &'static str) {
-    DEPLOYMENT_GUIDE.split_once("\n## Start the replica at boot").unwrap()
+    guide_and_manual_setup().0.split_once("\n## Start the replica at boot").unwrap()
 }
 
 fn five_hosts(test: &str, programs: &[&str]) -> Option<Network> {
@@ -211,7 +215,7 @@ fn the_deployment_guide_leads_from_four_machines_to_a_guests_first_message() {
         return cannot_be_done_here(test, "a build with the feature `overlay`");
     }
     let Some(network) = five_hosts(test, &["script"]) else { return };
-    let walk = Walkthrough::of(DEPLOYMENT_GUIDE, network, "~/.local/share/outvote");
+    let walk = Walkthrough::of(guide_and_manual_setup().0, network, "~/.local/share/outvote");
     assert_eq!(walk.not_run, [""; 0]);
 }
 
@@ -227,7 +231,7 @@ fn the_deployment_guide_gathers_with_the_commands_of_the_readme() {
 fn the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message() {
     let test = "the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message";
     let Some(network) = five_hosts(test, &["sudo", "useradd"]) else { return };
-    let (setup, _) = MANUAL_SETUP.split_once("\n## Operate the replica").unwrap();
+    let setup = guide_and_manual_setup().1;
     let mut walk = Walkthrough::of(&[setup, deployment_guide().1].concat(), network, "/var/lib/outvote");
     assert!(walk.not_run.iter().all(|line| line.starts_with("sudo systemctl enable ")), "{:?}", walk.not_run);
     let public = "https://chat.ada.example.org/#";

@@ -22,7 +22,7 @@
 //! ```
 //!
 //! The replica then serves its HTTP routes on port 443, except `/metrics`, and renews its
-//! certificate while it runs. `docs/networks.md` in the repository describes all settings.
+//! certificate while it runs. `docs/networks.md` in the repository shows the usual setups.
 
 mod acme;
 mod certificate;

@@ -13,7 +13,7 @@ const LISTEN: &str = "127.0.0.1:8443";
 
 /// Returns the arguments of the recipe's command that starts with these words.
 fn recipe(command: &str) -> &'static str {
-    let section = MANUAL.split_once("## Serve through a tunnel").unwrap().1;
+    let section = MANUAL.split_once("### Serve through a tunnel").unwrap().1;
     section.lines().find_map(|line| line.strip_prefix(command)).unwrap()
 }
 

@@ -183,7 +183,7 @@ fn report_liar(liar: u16, proof: &VerifiedProof, report: &ClusterStatus) -> Find
 fn report_late_forgetting(replica: &MemberStatus) -> Finding {
     let message = format!("replica {} is late in erasing old history (`limits.forget_after`)", replica.id);
     let fix = "keep a quorum with the same state online for a few minutes, and leave room on that replica's \
-         disk for a copy of data/state.redb. If this lasts, see docs/reference/forgetting.md#limits";
+         disk for a copy of data/state.redb. If this lasts, see docs/limitations.md#erasing-history";
     Finding::note("history", message, fix)
 }
 
