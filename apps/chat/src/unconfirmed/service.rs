@@ -124,7 +124,8 @@ impl Unconfirmed {
     pub(crate) async fn admit(&self, request: Request) -> Result<(), Refusal> {
         if request.body.operations.len() != 1 || request.body.salt.is_some() || is_nested(&request) {
             let hint = "sign each operation as a request of its own, in the flat form and without a salt";
-            return Err(Refusal::Invalid(ApiError::bad_input("the request must have one operation", hint)));
+            let message = "an unconfirmed request cannot have this form";
+            return Err(Refusal::Invalid(ApiError::bad_input(message, hint)));
         }
         if self.store.lock().await.has(&request) {
             return Ok(());

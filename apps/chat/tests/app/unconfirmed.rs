@@ -5,8 +5,8 @@ use crate::served::{create, register};
 use outvote_chat::{Access, ChatOperation, ChatQuestion, Content};
 use outvote_sdk::Digest;
 use outvote_sdk::committee::ReplicaId;
-use outvote_sdk::keys::Signature;
-use outvote_sdk::protocol::{Blob, BoundedVec, Request};
+use outvote_sdk::keys::{Signature, sign_request};
+use outvote_sdk::protocol::{Blob, BoundedVec, Domain, Request, RequestBody};
 use serde_json::{Value, json};
 
 /// Returns a user's signed query for their rooms.
@@ -82,6 +82,9 @@ async fn stored_messages_reach_only_members_survive_restarts_and_are_executed_on
     let operations = [text("attic", "one"), text("attic", "two"), withdrawal("attic", &text("attic", "one"))];
     let [one, two, withdrawn] = operations.map(|operation| ada.sign(&cluster, &operation));
     assert_eq!(hand_over(&cluster, &two).await.error(), (409, "wrong-nonce".into()), "it would leave a gap");
+    let clients = Domain::clients(&cluster.committee.committee.cluster_id());
+    let salted = sign_request(&ada.key, &clients, RequestBody { salt: Some([7; 16]), ..(*one.body).clone() });
+    assert_eq!(hand_over(&cluster, &salted).await.error(), (400, "bad-input".into()));
     for request in [&eve.sign(&cluster, &text("attic", "let me in")), &one, &two, &one] {
         assert_eq!(hand_over(&cluster, request).await.json(), json!({"stored": true}));
     }
