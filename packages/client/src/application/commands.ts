@@ -90,9 +90,9 @@ export class Commands {
         isRetried: isDisplaced,
         ...batching({
           batchSize: BATCH,
-          // Another device may have used the stored nonce for an equal command. Its receipt would
-          // then pass for this command's. If the browser's data is an old copy, the last commands
-          // of a batch could get unused nonces, and be executed before the first ones.
+          // The stored nonce is outdated if another device has used it, or if the browser's data is
+          // an old copy. The last commands of a batch could then get unused nonces, and be executed
+          // before the first ones.
           currentNonce: async (count) => (isShared || (count > 1 && !this.#isNonceChecked) ? this.#currentNonce() : 0),
           author,
         }),
