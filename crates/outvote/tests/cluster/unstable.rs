@@ -240,3 +240,22 @@ async fn the_work_after_an_upgrade_waits_until_the_rules_are_active() {
     assert_eq!(was_active.get(), Some(&Some(true)));
     cluster.stop().await;
 }
+
+#[tokio::test]
+async fn the_replicas_of_a_demo_share_a_reset_request_and_the_lock_on_liars() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("committee.toml"), "").unwrap();
+    let first = folder.path().join("replica-0");
+    let second = folder.path().join("replica-1");
+
+    let request = demo::DemoReset { by: "ada lovelace".into(), wait: std::time::Duration::ZERO };
+    request.write(&demo::demo_directory(&first)).unwrap();
+    assert_eq!(demo::DemoReset::read(&demo::demo_directory(&second)), Some(request));
+    assert!(demo::DemoReset::remove(folder.path()).unwrap());
+    assert!(!demo::DemoReset::remove(folder.path()).unwrap());
+
+    let lock = demo::lock_liar_changes(&first).await.unwrap().unwrap();
+    assert!(demo::lock_liar_changes(&second).await.is_err());
+    drop(lock);
+    assert!(demo::lock_liar_changes(&second).await.unwrap().is_some());
+}
