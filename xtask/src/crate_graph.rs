@@ -72,7 +72,9 @@ fn path_to<'a>(from: &'a Package, to: &str, graph: &BTreeMap<&'a str, &'a Packag
     while !paths.is_empty() {
         let mut longer = Vec::new();
         for path in paths {
-            let Some(package) = path.last().and_then(|last| graph.get(last)) else { continue };
+            // `from` may lack optional dependencies that its entry in the graph has.
+            let last = path[1..].last().map_or(Some(&from), |last| graph.get(last));
+            let Some(package) = last else { continue };
             for next in &package.depends_on {
                 if [package.name.as_str(), next.as_str()] == EDGE_OF_NAT_TRAVERSAL {
                     continue;
