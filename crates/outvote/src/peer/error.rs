@@ -27,8 +27,14 @@ pub enum PeerError {
     #[error("the text is not a complete card; ask its sender for it again")]
     InvalidText,
     /// The invitation is for a group of this kind, which is not the expected one.
-    #[error("the group has the unexpected kind {0:?}; ask its founder why")]
+    #[error("the group has the unexpected kind {0:?}; ask its founder why, or pass that kind to `join_as`")]
     OtherKind(GroupKind),
+    /// This number of cards is too small for a group that tolerates a liar.
+    #[error(
+        "too few cards to outvote a liar: {0}; pass at least 4, including your own if you vote, or use \
+         `GroupKind::CrashTolerant` if the voters trust each other"
+    )]
+    TooFewCards(usize),
     /// The invitation or the card gives a vote to this person, who is not among the expected
     /// voters, or has not signed for that replica.
     #[error("the group has the unknown voter {}; check with your friends who that is", .0.to_hex())]

@@ -11,7 +11,7 @@ use crate::testing::Lie;
 use outvote_node::status::ChangeStatus;
 use outvote_node::{MembershipChangeRequest, NodeHandle};
 use outvote_sdk::StateMachine;
-use outvote_types::{Committee, Digest, Mode, PublicKey, ReplicaId};
+use outvote_types::{Committee, Digest, Mode, PublicKey, Quorum, QuorumError, ReplicaId};
 use std::sync::{Arc, PoisonError};
 
 /// A change of the voters that waits for approvals.
@@ -58,6 +58,9 @@ impl<M: StateMachine> Peer<M> {
     /// # Errors
     /// Fails like `found`.
     pub async fn found_as(&self, kind: GroupKind, cards: &[Card]) -> Result<Invitation, PeerError> {
+        if let Err(QuorumError::TooFew(count)) = Quorum::of(kind.mode(), cards.len()) {
+            return Err(PeerError::TooFewCards(count));
+        }
         let identities: Vec<_> = cards.iter().map(|card| card.0.clone()).collect();
         let mut cluster = NewCluster::new(&identities).mode(kind.mode());
         cluster.is_demo = kind == GroupKind::Demo;

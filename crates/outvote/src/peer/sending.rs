@@ -99,7 +99,10 @@ async fn serve(
             drop(stored.send(Ok(())));
             drop(storing);
             if let Ok(Running { client, .. }) = until_running(state).await {
-                drop(outcome.send(deliveries.count(deliver(&request, &client)).await));
+                let result = deliveries.count(deliver(&request, &client)).await;
+                if let Err(Ok(unread)) = outcome.send(result) {
+                    log_rejection(&unread);
+                }
             }
         });
         // This keeps the commands in order.
@@ -138,7 +141,7 @@ async fn pause_after(error: &OutboxError) {
 
 fn log_rejection(outcome: &Outcome) {
     if let Answer::Refused { code, .. } = answer_of(outcome) {
-        tracing::warn!(code, "the group has rejected a command that an earlier run had stored");
+        tracing::warn!(code, "the group has rejected a command whose output nobody awaits");
     }
 }
 

@@ -21,6 +21,7 @@ async fn a_peer_joins_only_a_group_with_the_expected_kind_and_one_vote_for_each_
     assert!(matches!(cards[1].to_string()[1..].parse::<Card>(), Err(PeerError::InvalidText)));
     let invited = friends.peer(1);
     friends.until_health(1, |health| *health == Health::NotJoined).await;
+    assert!(matches!(friends.peer(0).found(&cards[..3]).await, Err(PeerError::TooFewCards(3))));
     let honest = friends.peer(0).found(&cards[..4]).await.unwrap();
     let demo = friends.peer(5).found_as(GroupKind::Demo, &cards[..4]).await.unwrap();
     assert!(matches!(invited.join(&demo, (0..4).map(key)).await, Err(PeerError::OtherKind(GroupKind::Demo))));
