@@ -63,6 +63,40 @@ pub enum FeedError {
 /// Store each event's cursor in the same transaction as its effects. After any crash, a feed from
 /// the stored cursor then misses and repeats nothing.
 ///
+/// # Gaps
+///
+/// The feed reports a gap in these cases, and never skips events silently:
+///
+/// - The replica was offline for so long that it copied the state instead of the blocks, or it was
+///   restored.
+/// - The replica has erased the blocks, or fewer replicas than a quorum still store them.
+/// - A request came before its predecessor, and the replica has erased the block in which it
+///   waited.
+/// - The other replicas have computed other results.
+/// - The cluster has started from a snapshot or is a successor, and the cursor is older. That
+///   includes `Cursor::START`.
+///
+/// Continue with [`Feed::load_state`], and replace your rows with its result. If the state does not
+/// fit into memory, let your function empty and fill a temporary table, and rename that table when
+/// you store the cursor. The function must finish between two rounds of erasing history.
+///
+/// # Confirmation
+///
+/// A replica whose logic differs from the others' can compute a wrong result, and may learn that
+/// only at the next checkpoint. The feed therefore compares results with the other replicas first.
+/// This takes one round trip, which covers up to 256 blocks when the feed is behind.
+///
+/// - The feed waits while fewer replicas than a quorum are online, even for blocks that its own
+///   replica has executed.
+/// - It also waits while its replica is not a member, or lacks the active logic. It says why it
+///   waits every five seconds.
+/// - In a busy cluster, `load_state` waits a few seconds for a block at which all replicas hash
+///   their state.
+/// - Each feed opens one connection to every other replica. It sends nothing while there is no new
+///   block.
+///
+/// # Example
+///
 /// ```no_run
 /// # use outvote::prelude::*;
 /// # use std::{error::Error, io}; struct Database;
