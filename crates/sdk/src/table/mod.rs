@@ -87,6 +87,9 @@ impl ReadState for StateWriter<'_> {
 /// may end early. If it keeps using the state, the replica soon stops it by unwinding, so a loop
 /// such as "remove entries until none is left" always ends.
 ///
+/// That happens after 256 further uses of the state. The replica then reports the first failure,
+/// and hides the command's content from other clients.
+///
 /// # Layout
 ///
 /// An entry is stored under the table's name, a zero byte and the encoded key. Renaming a table

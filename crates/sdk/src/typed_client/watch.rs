@@ -13,6 +13,23 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 /// A [`Stream`] of the responses to one query. Create it with [`TypedClient::watch`].
+///
+/// # Replicas that hang or lie
+///
+/// The client registers a watch at one more replica than the cluster can lose: two of four, or two
+/// of three in crash-tolerant mode. A single replica that hangs or lies therefore cannot hide a
+/// change. The client also sends those replicas a heartbeat every 10 seconds, and moves its watches
+/// away from a replica that has not responded by the next one.
+///
+/// With too few replicas left, the client polls every second instead. Each poll that times out
+/// yields `ClientError::Deadline`, which means that the last response may be stale. With the
+/// default timeout, the first such error comes 20 to 30 seconds after all replicas hang. The errors
+/// stop when the replicas return, and the watch continues.
+///
+/// Every replica also reports its last executed block every 10 seconds. The client moves its
+/// watches away from a replica that has not reached the block that `f + 1` replicas reported the
+/// time before, where `f` is the number of tolerated liars. A liar therefore hides a change for at
+/// most about 30 seconds while a watch's other replica is cut off from its peers.
 #[must_use = "a watch does nothing unless you call `next` or poll it"]
 pub struct TypedWatch<M> {
     /// The watch, or the encoding error until that has been reported.
