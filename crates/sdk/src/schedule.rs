@@ -57,6 +57,17 @@ use outvote_types::WallTime;
 /// assert_eq!(board.query(()), Ok(None));
 /// # Ok::<(), String>(())
 /// ```
+///
+/// # Accuracy
+///
+/// A timer normally fires within a second of its due time, even if the leader (the replica that
+/// proposes blocks) is offline, is slow, or ignores the timer. The delay can be longer if several
+/// leaders in a row lie. The delay also grows with `timeouts.view_ms` (500 by default), the time
+/// after which a silent leader is replaced.
+///
+/// Timers measure time by the timestamp that the leader puts in each block. By default, the other
+/// replicas accept a timestamp up to 0.1 s ahead of their clocks, or 0.6 s behind. In
+/// crash-tolerant mode, a leader with a wrong clock can shift timers by up to 10 s.
 pub trait StateWriterExt {
     /// Stores a timer that passes `command` to `apply` once, when the agreed time reaches `time`.
     /// Pass the returned ID to [`StateWriter::cancel`] to remove the timer.

@@ -136,6 +136,22 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Return a copy, such as `Some(Self)`, to run queries on their own threads, where a slow one
     /// delays no command. With the default, `None`, queries and commands share one thread. See
     /// [`Application::clone_for_queries`](crate::Application::clone_for_queries).
+    ///
+    /// Each query then reads a snapshot of the state after one block, and its signed response names
+    /// that block. Keep the default if your `query` depends on anything that `apply` changes
+    /// outside the state.
+    ///
+    /// - A replica has four query threads. On Linux, they have a low priority, so queries slow down
+    ///   first on an overloaded machine.
+    /// - The connection whose queries have used the least time goes next. One connection uses at
+    ///   most three threads, and each caller on it uses one. Equal anonymous queries count as one
+    ///   caller.
+    /// - A query that finds no thread within 5 seconds is dropped, and its client asks again. A
+    ///   query through `NodeHandle` waits for up to 60 seconds.
+    /// - After 60 seconds, a query loses its snapshot and gets no response, and the replica logs an
+    ///   error. A query that never returns keeps its thread until a restart, which `doctor` does
+    ///   not report.
+    /// - `blobs`, `may_access` and ordered queries still run on the thread that executes commands.
     fn clone_for_queries(&self) -> Option<Self> {
         None
     }

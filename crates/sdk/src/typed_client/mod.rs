@@ -127,6 +127,10 @@ impl<M: StateMachine> TypedClient<M> {
     /// This compiles only if [`StateMachine::PRIVATE`] is false. In a private application, use
     /// [`watch`](Self::watch), or a `Feed` in a program that runs a replica.
     ///
+    /// A subscription continues after the errors `Concealed` and `Decode`, which affect a single
+    /// command. Every other error ends it. For example, `Pruned` means that the replicas have
+    /// deleted the blocks at the cursor. Commands that a timer runs do not appear in the stream.
+    ///
     /// A client can have several subscriptions. Each one after the first opens its own connections.
     ///
     /// ```
