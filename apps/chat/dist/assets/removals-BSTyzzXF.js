@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-yyAbvrTN.js";

@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-DdkgXm8Y.js";
