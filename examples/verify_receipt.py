@@ -1,4 +1,4 @@
-"""Verifies an Outvote receipt offline, using only the standard library of Python 3.11.
+"""Verifies an Outvote receipt offline, using only the standard library of Python 3.15.
 
     python3 verify_receipt.py receipt.json committee.toml
 

@@ -12,7 +12,7 @@ concurrency:
 
 env:
   # This is the `rust-version` of Cargo.toml, so that a new compiler's lints cannot fail a change.
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 
 jobs:
   rust:
@@ -58,7 +58,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - run: npm ci
       - run: npm run check
       - run: npm test

@@ -11,14 +11,14 @@ permissions:
 
 env:
   # This is the `rust-version` of Cargo.toml, so that a new compiler's lints cannot fail the run.
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 
 jobs:
   all:
     runs-on: ubuntu-24.04
     # The checks install Debian's browsers, and create network namespaces and file systems.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     timeout-minutes: 330
     steps:
@@ -29,7 +29,10 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - uses: actions/setup-go@v6
         with:
           go-version: stable
@@ -38,5 +41,5 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - run: >-
           apt-get update && apt-get install --yes --no-install-recommends
-          dnsmasq-base faketime iproute2 nftables openssl python3-pip strace sudo systemd
+          dnsmasq-base faketime iproute2 nftables openssl strace sudo systemd
       - run: cargo xtask check --all

@@ -11,7 +11,7 @@ use crate::tree::Tree;
 
 const RULES: &str = "deny.toml";
 /// The version of cargo-deny is pinned, because a newer one may report different problems.
-const VERSION: &str = "0.20.2";
+const VERSION: &str = "0.22.3";
 /// The RustSec advisory database. Not every host can reach it.
 const ADVISORY_DATABASE: &str = "https://github.com/rustsec/advisory-db";
 /// The dependency kinds that end up in a program. `ALL` adds those of tests.

@@ -7,8 +7,8 @@ use crate::tree::Tree;
 use std::path::PathBuf;
 
 /// The versions are pinned, because newer ones may report different problems.
-const RUFF: &[&str] = &["ruff==0.17.8"];
-const MYPY: &[&str] = &["mypy==2.5.0", "types-PyYAML==6.0.12.20261229"];
+const RUFF: &[&str] = &["ruff==0.17.9"];
+const MYPY: &[&str] = &["mypy==2.5.0", "types-PyYAML==6.0.12.20261230"];
 const PROGRAMS: &[&str] =
     &["examples/verify_receipt.py", "packaging/check", "xtask/scripts/wine_scenarios.py"];
 

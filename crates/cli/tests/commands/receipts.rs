@@ -22,10 +22,11 @@ pub(crate) fn documents_verifier() -> String {
 
 /// Whether this machine can run it.
 pub(crate) fn can_run_python(test: &str) -> bool {
-    let tried = Command::new("python3").args(["-c", "import tomllib"]).output();
+    let tried =
+        Command::new("python3").args(["-c", "import sys; assert sys.version_info >= (3, 15)"]).output();
     let can_run = tried.is_ok_and(|done| done.status.success());
     if !can_run {
-        cannot_be_done_here(test, "Python 3.11 or newer");
+        cannot_be_done_here(test, "Python 3.15 or newer");
     }
     can_run
 }

@@ -50,25 +50,36 @@ impl Source {
     }
 }
 
-/// Cargo keeps a library for each set of features, so this picks the latest pair that fits.
-fn library_arguments() -> [String; 3] {
-    let folder = std::env::current_exe().unwrap().with_file_name("");
-    let builds_of = |name: &str| {
-        let prefix = format!("lib{name}-");
-        let files = fs::read_dir(&folder).unwrap().map(Result::unwrap);
-        files.filter_map(move |file| {
-            let hash = file.file_name().to_str()?.strip_prefix(&prefix)?.strip_suffix(".rlib")?.to_owned();
-            Some((file.metadata().unwrap().modified().unwrap(), file.path(), hash))
+/// Cargo keeps a library for each set of features, in `build/PACKAGE/HASH/out`. This picks the latest
+/// pair that fits.
+fn library_arguments() -> Vec<String> {
+    let this_test = std::env::current_exe().unwrap();
+    let packages = this_test.ancestors().nth(4).unwrap();
+    let builds_of = |package: &str| {
+        let name = package.replace('-', "_");
+        entries(&packages.join(package)).filter_map(move |build| {
+            let hash = build.file_name()?.to_str()?.to_owned();
+            let library = build.join(format!("out/lib{name}-{hash}.rlib"));
+            Some((library.metadata().ok()?.modified().unwrap(), library, hash))
         })
     };
-    let (_, operator, _) = builds_of("outvote_operator").max().unwrap();
+    let (_, operator, _) = builds_of("outvote-operator").max().unwrap();
     // A library's metadata has the file names of its dependencies.
     let metadata = fs::read(operator.with_extension("rmeta")).unwrap();
     let is_used = |hash: &str| metadata.windows(hash.len()).any(|bytes| bytes == hash.as_bytes());
     let (_, outvote, _) = builds_of("outvote").find(|(_, _, hash)| is_used(hash)).unwrap();
-    [
-        format!("-Ldependency={}", folder.display()),
-        format!("--extern=outvote={}", outvote.display()),
-        format!("--extern=outvote_operator={}", operator.display()),
-    ]
+    let builds = entries(packages).flat_map(|package| entries(&package));
+    let used = builds.filter(|build| is_used(build.file_name().unwrap().to_str().unwrap()));
+    let mut arguments: Vec<String> =
+        used.map(|build| format!("-Ldependency={}", build.join("out").display())).collect();
+    for (name, library) in [("outvote", outvote), ("outvote_operator", operator)] {
+        for extension in ["rlib", "rmeta"] {
+            arguments.push(format!("--extern={name}={}", library.with_extension(extension).display()));
+        }
+    }
+    arguments
+}
+
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path())
 }

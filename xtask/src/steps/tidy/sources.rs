@@ -62,7 +62,10 @@ pub fn manifest(text: &str) -> Vec<String> {
     let table = text.parse::<toml::Table>().unwrap_or_default();
     let flag = |section: &str, key: &str| table.get(section)?.get(key)?.as_bool();
     let mut found = Vec::new();
-    if flag("lints", "workspace") != Some(true) {
+    // Cargo lets a crate either inherit the lints or set its own. A crate without code has no need
+    // of the workspace's lints, and sets only Cargo's.
+    let has_cargo_lints = table.get("lints").is_some_and(|lints| lints.get("cargo").is_some());
+    if flag("lints", "workspace") != Some(true) && !has_cargo_lints {
         found.push("1: add `[lints]` with `workspace = true`".to_owned());
     }
     if flag("lib", "test") == Some(false) {

@@ -283,3 +283,13 @@ fn a_missing_verdict_causes_a_panic() {
     assert!(outcome.is_err());
     assert!(matches!(*Checker::own(world.every_message().remove(0)), Message::Propose(_)));
 }
+
+/// An outbox signs a stored request again after an upgrade. Other bytes would be another request.
+#[test]
+fn a_salted_signature_has_the_same_bytes_in_every_release() {
+    let signature =
+        outvote_crypto::Sign::sign_salted(&outvote_crypto::KeyPair::from_seed([1; 32]), &[2; 65], b"salt");
+    let expected = "f04f834b775e08e5619a8e3f583e154496d48fae3a607ba42a5ed27a4f0cff3a\
+        583541b7675ac52f180e37de0aaa24dd094f08724cc783a8df7f76b301606e06";
+    assert_eq!(hex::encode(signature.unwrap().0), expected);
+}

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 
 use crate::disk::Disk;
 use crate::error::{Cause, StorageError};
@@ -29,37 +29,42 @@ impl<D: Disk> DiskFile<D> {
         Ok(Self { disk, name: name.to_owned() })
     }
 
-    fn with<T>(&self, action: impl FnOnce(&mut D, &str) -> Result<T, StorageError>) -> io::Result<T> {
+    fn with<T>(
+        &self,
+        action: impl FnOnce(&mut D, &str) -> Result<T, StorageError>,
+    ) -> Result<T, BackendError> {
         let mut disk = self.disk.lock().unwrap_or_else(PoisonError::into_inner);
         action(&mut disk, &self.name).map_err(|error| match &error {
-            StorageError::Io { cause: Cause::Full, .. } => io::Error::new(io::ErrorKind::StorageFull, error),
-            _ => io::Error::other(error),
+            StorageError::Io { cause: Cause::Full, .. } => {
+                io::Error::new(io::ErrorKind::StorageFull, error).into()
+            }
+            _ => io::Error::other(error).into(),
         })
     }
 }
 
 impl<D: Disk + Send + std::fmt::Debug + 'static> StorageBackend for DiskFile<D> {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.with(|disk, name| disk.length(name))
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let count = self.with(|disk, name| disk.read_at(name, offset, out))?;
         if count < out.len() {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.with(|disk, name| disk.truncate(name, len))
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.with(|disk, name| disk.sync_data(name))
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.with(|disk, name| disk.write_at(name, offset, data))
     }
 }

@@ -129,7 +129,7 @@ impl<B: StorageBackend> ChecksummedBlocks<B> {
     /// Reads bytes of the file. A device error or a truncated file is reported as corruption, so
     /// that the state is fetched from peers.
     fn read_whole(&self, block: u64, place: u64, out: &mut [u8]) -> io::Result<()> {
-        self.inner.read(place, out).map_err(|error| {
+        self.inner.read(place, out).map_err(io::Error::from).map_err(|error| {
             let is_gone =
                 ErrorClass::of(&error) == ErrorClass::Device || error.kind() == io::ErrorKind::UnexpectedEof;
             if is_gone { damaged(format!("{BLOCK_PREFIX}{block} cannot be read: {error}")) } else { error }
@@ -201,19 +201,19 @@ fn damaged(what: String) -> io::Error {
 }
 
 impl<B: StorageBackend> StorageBackend for ChecksummedBlocks<B> {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         let pages = (self.inner.len()? / BLOCK as u64).saturating_sub(1);
         let groups = pages / (GROUP + 1);
         let rest = pages % (GROUP + 1);
         Ok((groups * GROUP + rest.saturating_sub(1)) * BLOCK as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let first = offset / BLOCK as u64;
         let skipped = (offset % BLOCK as u64) as usize;
         let length = (skipped + out.len()).next_multiple_of(BLOCK);
         if length == out.len() {
-            return self.read_blocks(first, out);
+            return Ok(self.read_blocks(first, out)?);
         }
         let mut blocks = vec![0; length];
         self.read_blocks(first, &mut blocks)?;
@@ -221,7 +221,7 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBlocks<B> {
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         let blocks = len.div_ceil(BLOCK as u64);
         // The file ends right after the last block.
         self.inner.set_len(match blocks.checked_sub(1) {
@@ -230,18 +230,18 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBlocks<B> {
         })
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.inner.sync_data()
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let first = offset / BLOCK as u64;
         let skipped = (offset % BLOCK as u64) as usize;
         if first == 0 && skipped + data.len() <= BLOCK {
             return self.inner.write(block_offset(0)? + offset, data);
         }
         if skipped > 0 || !data.len().is_multiple_of(BLOCK) {
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, "redb writes whole pages"));
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, "redb writes whole pages").into());
         }
         for (block, bytes) in runs(first, data.len()) {
             let content = &data[bytes];
@@ -255,7 +255,7 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBlocks<B> {
         Ok(())
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.inner.close()
     }
 

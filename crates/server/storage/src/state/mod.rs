@@ -15,8 +15,8 @@ mod savepoints;
 mod scratch;
 mod snapshot;
 
-use outvote_util::os::{self, UnixMode as _};
-use std::fs::{OpenOptions, TryLockError};
+use outvote_util::os::UnixMode as _;
+use std::fs::OpenOptions;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
@@ -162,7 +162,7 @@ impl StateStore {
         let guard = Guard::new(name.to_owned());
         let database = guard.run("open", || {
             let is_checked = storage.len()? <= options.check_max_bytes;
-            create(storage, options, is_checked)
+            create(ChecksummedBlocks::open(storage)?, options, is_checked)
         })?;
         Ok(Self::new(database, guard))
     }
@@ -272,24 +272,23 @@ fn open_file(path: &Path, options: StateOptions, is_suspect: bool) -> Result<(Da
     let mut file = OpenOptions::new();
     // Like the log, the file is private, because it holds the application's data.
     let file = file.read(true).write(true).create(true).truncate(false).unix_mode(0o600).open(path)?;
-    // redb takes this lock too, but only after `ChecksummedBlocks` has already accessed the
-    // file.
-    match os::lock_database(&file) {
-        Err(TryLockError::WouldBlock) => return Err(redb::Error::DatabaseAlreadyOpen),
-        Err(TryLockError::Error(error)) => return Err(error.into()),
-        Ok(()) => {}
-    }
     let is_checked = is_suspect || file.metadata()?.len() <= options.check_max_bytes;
-    Ok((create(FileBackend::new(file)?, options, is_checked)?, is_checked))
+    let file = FileBackend::new(file);
+    // redb locks the file too, but only after `ChecksummedBlocks` has already accessed it.
+    if !file.try_lock_range(Bound::Unbounded, Bound::Unbounded)? {
+        return Err(redb::Error::DatabaseAlreadyOpen);
+    }
+    let blocks = ChecksummedBlocks::open(file)?;
+    blocks.unlock_range(Bound::Unbounded, Bound::Unbounded)?;
+    Ok((create(blocks, options, is_checked)?, is_checked))
 }
 
-/// Opens or creates a database on `storage`, with block checksums.
+/// Opens or creates a database on `blocks`.
 fn create(
-    storage: impl StorageBackend,
+    blocks: ChecksummedBlocks<impl StorageBackend>,
     options: StateOptions,
     is_checked: bool,
 ) -> Result<Database, redb::Error> {
-    let blocks = ChecksummedBlocks::open(storage)?;
     let mut builder = Database::builder();
     builder.set_cache_size(options.cache_bytes).set_check_integrity_on_open(is_checked);
     Ok(builder.create_with_backend(blocks)?)

@@ -9,7 +9,8 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use redb::StorageBackend;
+use super::blocks::ChecksummedBlocks;
+use redb::{BackendError, StorageBackend};
 
 use super::error_guard::Guard;
 use super::{StateOptions, StateStore, create};
@@ -42,7 +43,7 @@ impl StateStore {
         let silent = Guard::new(path.display().to_string());
         let suspicion = recording.recorded_damage();
         let is_checked = suspicion.is_some() || file.changes().length <= options.check_max_bytes;
-        let database = silent.run("open", || create(file, options, is_checked))?;
+        let database = silent.run("open", || create(ChecksummedBlocks::open(file)?, options, is_checked))?;
         silent.check_suspicion(suspicion)?;
         Ok(Self::new(database, if records_damage { recording } else { silent }))
     }
@@ -92,14 +93,14 @@ impl ScratchFile {
 }
 
 impl StorageBackend for ScratchFile {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.changes().length)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let changes = self.changes();
         if offset.saturating_add(out.len() as u64) > changes.length {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
         self.read_file(offset, changes.inherited, out)?;
         for (start, in_page, in_buffer) in split(offset, out.len()) {
@@ -110,7 +111,7 @@ impl StorageBackend for ScratchFile {
         Ok(())
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         let mut changes = self.changes();
         changes.length = length;
         changes.inherited = changes.inherited.min(length);
@@ -123,11 +124,11 @@ impl StorageBackend for ScratchFile {
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let changes = &mut *self.changes();
         for (start, in_page, in_buffer) in split(offset, data.len()) {
             let page = match changes.pages.entry(start) {

@@ -64,7 +64,7 @@ impl Snapshot {
             let mut page = Page::default();
             let Some(table) = self.table(table)? else { return Ok(page) };
             let mut bytes = 0;
-            let mut range = table.range_owned::<&[u8]>((from, to))?;
+            let mut range = table.range_owned((from, to))?;
             while let Some(entry) = if is_descending { range.next_back() } else { range.next() } {
                 let (key, value) = entry?;
                 if page.entries.len() == entries_max || bytes >= PAGE_MAX_BYTES {

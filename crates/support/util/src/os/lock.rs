@@ -105,20 +105,6 @@ impl Drop for Lock {
     }
 }
 
-/// Checks that no other handle has locked a file that a database library is about to lock. Linux
-/// keeps the lock until the file is closed. Elsewhere, the library's own lock could wait for it.
-///
-/// # Errors
-/// Fails if the file is locked, or if its file system has no locks.
-pub fn lock_database(file: &File) -> Result<(), TryLockError> {
-    apply(file, Operation::TryLock)?;
-    if !cfg!(target_os = "linux") {
-        // Wine reports an error although it releases the lock.
-        let _ = apply(file, Operation::Unlock);
-    }
-    Ok(())
-}
-
 fn beside(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(LOCK_FILE_ENDING);

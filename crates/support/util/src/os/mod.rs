@@ -20,7 +20,7 @@ pub use entries::{remove_dir_all, remove_file, rename};
 pub use errors::ErrorClass;
 pub(crate) use files::plain_fsync;
 pub use files::{FileAt, allocated_bytes, open_to_flush, stdout_at};
-pub use lock::{LOCK_FILE_ENDING, Lock, lock_database};
+pub use lock::{LOCK_FILE_ENDING, Lock};
 pub use names::{is_plain_name, is_reserved_name, with_slashes};
 pub use permissions::{UnixMode, is_outside_profile, is_root, mode, owner, set_mode, try_user_id, user_id};
 #[cfg(feature = "server")]

@@ -10,7 +10,7 @@ use outvote_types::{
     Block, BoundedVec, Digest, Epoch, Header, PublicKey, ReplicaId, Sequence, Signature, Signed, View,
     WallTime,
 };
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
@@ -48,35 +48,35 @@ impl File {
 }
 
 impl StorageBackend for File {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.bytes.lock().unwrap().len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         if self.is_rotten.load(Ordering::Relaxed) {
-            return Err(io::ErrorKind::InvalidData.into());
+            return Err(io::Error::from(io::ErrorKind::InvalidData).into());
         }
         let from = usize::try_from(offset).unwrap();
         out.copy_from_slice(&self.bytes.lock().unwrap()[from..from + out.len()]);
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.bytes.lock().unwrap().resize(usize::try_from(len).unwrap(), 0);
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let (sync, told) = &*self.sync;
         let sync = *told.wait_while(sync.lock().unwrap(), |sync| *sync == Sync::Waits).unwrap();
         match sync {
-            Sync::Fails(kind) => Err(kind.into()),
+            Sync::Fails(kind) => Err(io::Error::from(kind).into()),
             Sync::Panics => panic!("injected"),
             Sync::Ends | Sync::Waits => Ok(()),
         }
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let from = usize::try_from(offset).unwrap();
         self.bytes.lock().unwrap()[from..from + data.len()].copy_from_slice(data);
         Ok(())
