@@ -14,10 +14,10 @@ import re
 import sys
 import tomllib
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
-Json: TypeAlias = Any  # A value from a JSON or TOML file. Its type is checked where it is used.
-Point: TypeAlias = tuple[int, int, int, int]  # The extended coordinates X, Y, Z and T of a curve point.
+type Json = Any  # A value from a JSON or TOML file. Its type is checked where it is used.
+type Point = tuple[int, int, int, int]  # The extended coordinates X, Y, Z and T of a curve point.
 
 MAX_RECEIPT_BYTES = 16 * 1024 * 1024
 MAX_ANSWER_BYTES = 1024 * 1024

@@ -20,16 +20,15 @@ from collections.abc import Callable
 from contextlib import ExitStack, chdir
 from http.client import HTTPConnection
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from xml.etree import ElementTree
 
-T = TypeVar("T")
 TIMEOUT_SECONDS = 180
 PROGRAMS = Path(sys.argv[1]).resolve()
 CLEANUP = ExitStack()
 
 
-def until(description: str, check: Callable[[], T | None]) -> T:
+def until[T](description: str, check: Callable[[], T | None]) -> T:
     deadline = time.monotonic() + TIMEOUT_SECONDS
     while not (result := check()):
         assert time.monotonic() < deadline, f"timed out waiting until {description}"

@@ -67,7 +67,6 @@ cargo xtask workspace-hack     update crates/support/workspace-hack after a chan
 cargo xtask fuzz               run every fuzz target: [--executions N | --minutes M] [--only TARGET]";
 
 /// Runs the command that `arguments` name.
-#[must_use]
 pub fn main_with(arguments: &[String]) -> ExitCode {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {

@@ -20,7 +20,7 @@ impl<'a> Progress<'a> {
 
     /// Counts a finished measurement, and prints its result.
     pub(crate) fn finish_one(&mut self, words: &str) {
-        self.done = self.done + 1;
+        self.done += 1;
         self.left = self.left.saturating_sub(1);
         self.say(words);
     }

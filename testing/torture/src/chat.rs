@@ -120,7 +120,7 @@ impl ChatLoad {
         for room in [LOBBY, CLUB] {
             let mut shown = Vec::new();
             for http in &cluster.files.committee.http {
-                shown.push(history(http, room, &*self.owner, &clients).await?);
+                shown.push(history(http, room, &self.owner, &clients).await?);
             }
             let chat_history = self.chat_history.lock().unwrap_or_else(PoisonError::into_inner);
             wrong.extend(check_room(room, &chat_history.posted, &shown, chat_history.removal.as_ref()));

@@ -162,7 +162,7 @@ fn a_corrupt_row_causes_a_rejection_with_a_fix_and_other_data_still_works() {
     let mut town = Town::new();
     let whole = town.rows();
     assert_eq!(met(&mut town), 0, "nothing is damaged yet");
-    for tag in [b'i', b'n', b'r', b'm', b'p'] {
+    for tag in *b"inrmp" {
         let rows: Vec<_> =
             whole.iter().filter(|(key, _)| key[0] == tag && !key.ends_with(b"lobby")).collect();
         assert!(!rows.is_empty(), "there is a row of kind {}", char::from(tag));

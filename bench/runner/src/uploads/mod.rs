@@ -34,7 +34,11 @@ pub struct BlobOperations {
 fn random_file(mib: usize) -> Arc<[u8]> {
     let mut random = Random::new(1);
     let mut bytes = vec![0; mib << 20];
-    bytes.chunks_exact_mut(8).for_each(|word| word.copy_from_slice(&random.next().to_le_bytes()));
+    bytes
+        .as_chunks_mut::<8>()
+        .0
+        .iter_mut()
+        .for_each(|word| word.copy_from_slice(&random.next().to_le_bytes()));
     bytes.into()
 }
 

@@ -27,7 +27,7 @@ impl Client {
         let mut lowest = u64::MAX;
         while let Some(report) = reports.join_next().await {
             if let Some(oldest) = report.ok().flatten().filter(|oldest| *oldest > block.0) {
-                count = count + 1;
+                count += 1;
                 lowest = lowest.min(oldest);
                 if count >= n - f {
                     return Sequence(lowest);

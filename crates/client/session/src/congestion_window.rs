@@ -93,7 +93,7 @@ impl CongestionWindow {
         self.outcomes += 1;
         let is_slow_start = self.shrunk_at.is_none_or(|at| now.since(at) >= SLOW_START_AFTER_US);
         if (is_slow_start || self.outcomes >= self.requests) && self.requests < MAX_WINDOW {
-            self.requests = self.requests + 1;
+            self.requests += 1;
             self.outcomes = 0;
         }
     }

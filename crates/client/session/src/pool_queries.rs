@@ -76,7 +76,7 @@ impl Pool {
         for (to, id) in core::mem::take(&mut self.lock_requests) {
             let (highest, outstanding) = self.locks_outstanding.entry(to).or_default();
             *highest = id.max(*highest);
-            *outstanding = *outstanding + 1;
+            *outstanding += 1;
             // No challenge is needed, because the authenticated connection and the ID already show
             // that the statement is fresh.
             let message = ToReplica::Inspect { id, what: Challenge::default().report_name() };

@@ -95,7 +95,7 @@ impl IncrementalRoot {
         let mut height = 0;
         let mut digest = leaf;
         while let Some((_, left)) = self.whole.pop_if(|(other, _)| *other == height) {
-            height = height + 1;
+            height += 1;
             digest = node(&left, &digest);
         }
         self.whole.push((height, digest));

@@ -174,7 +174,7 @@ pub fn leaf_from(operation: &PayloadLeaf, payload: &[u8], siblings: &[Digest; SI
         let mut family = [digest, *first, *second, *third];
         family[..=at % WIDTH].rotate_left(1);
         digest = node(&family);
-        at = at / WIDTH;
+        at /= WIDTH;
     }
     Some(request_leaf(session, *nonce, request, &digest))
 }

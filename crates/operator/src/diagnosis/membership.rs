@@ -92,7 +92,7 @@ impl Obstacle {
             .iter()
             .map(|new| read(&new.waits_for, &new.remedy))
             .filter(|obstacle| !obstacle.reason.is_empty());
-        let own = Some(read(&change.waits_for, &change.remedy)).filter(|_| is_agreed(change));
+        let own = is_agreed(change).then(|| read(&change.waits_for, &change.remedy));
         own.or_else(|| newcomers.min_by_key(|obstacle| obstacle.remedy.is_empty()))
     }
 }

@@ -50,8 +50,8 @@ impl Source {
     }
 }
 
-/// Cargo keeps a library for each set of features, in `build/PACKAGE/HASH/out`. This picks the latest
-/// pair that fits.
+/// Cargo keeps a library for each set of features, in `build/PACKAGE/HASH/out`. This picks the
+/// latest pair that fits.
 fn library_arguments() -> Vec<String> {
     let this_test = std::env::current_exe().unwrap();
     let packages = this_test.ancestors().nth(4).unwrap();

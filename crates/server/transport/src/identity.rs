@@ -34,7 +34,7 @@ impl ClusterIdentity {
     /// Encodes the shortened part digests for a greeting.
     pub(crate) fn to_bytes(&self) -> [u8; PARTS_BYTES] {
         let mut encoded = [0; PARTS_BYTES];
-        for (place, (_, digest)) in encoded.chunks_exact_mut(PART_BYTES).zip(&self.parts) {
+        for (place, (_, digest)) in encoded.as_chunks_mut::<PART_BYTES>().0.iter_mut().zip(&self.parts) {
             place.copy_from_slice(&digest.0[..PART_BYTES]);
         }
         encoded
@@ -43,7 +43,7 @@ impl ClusterIdentity {
     /// Returns the names of the parts that differ from the peer's digests.
     pub(crate) fn differing(&self, encoded: &[u8; PARTS_BYTES]) -> Vec<&'static str> {
         let ours = self.to_bytes();
-        let pairs = ours.chunks_exact(PART_BYTES).zip(encoded.chunks_exact(PART_BYTES));
+        let pairs = ours.as_chunks::<PART_BYTES>().0.iter().zip(encoded.as_chunks::<PART_BYTES>().0);
         pairs
             .zip(&self.parts)
             .filter(|((ours, encoded), _)| ours != encoded)

@@ -89,7 +89,7 @@ impl Socket {
         self.allowance = None;
         let mut buffer = vec![0; read_bytes.max(self.end - self.start)].into_boxed_slice();
         buffer[..self.end - self.start].copy_from_slice(&self.buffer[self.start..self.end]);
-        self.end = self.end - self.start;
+        self.end -= self.start;
         self.start = 0;
         self.buffer = buffer;
     }

@@ -62,7 +62,7 @@ impl Drop for Proxy {
 }
 
 async fn accept(listener: TcpListener, shared: Arc<Shared>, stop: watch::Receiver<()>, seed: u64) {
-    for number in 0u64.. {
+    for number in 0..u64::MAX {
         let near = loop {
             match listener.accept().await {
                 Ok((near, _)) => break near,

@@ -100,7 +100,7 @@ impl MonotonicityChecker {
             _ => fields(promise.high_rank),
         };
         // D1: no COMMIT leaves before a lock at least as high is durable.
-        let committed = Some(*place_of(&mut self.committed, replica)).filter(|_| !is_old);
+        let committed = (!is_old).then_some(*place_of(&mut self.committed, replica));
         let is_lower = fields(status.high_rank) < committed.unwrap_or_default().max(lock);
         if status.view < promise.view || is_lower {
             let held = (status.view, status.high_rank);

@@ -134,9 +134,9 @@ fn records_that_each_survive_in_only_one_log_are_recovered() {
         for index in 0..4 {
             crash(&mut world, index);
         }
-        for index in 0..4usize {
+        for (index, machine) in world.machines[..4].iter_mut().enumerate() {
             let keeper = |sequence: u64| (sequence as usize + left) % 4;
-            let lost = world.machines[index].disk.corrupt_records(|record| match record {
+            let lost = machine.disk.corrupt_records(|record| match record {
                 Record::Block(block) => keeper(block.header.body.sequence.0) != index,
                 Record::Certificate(certificate) => keeper(certificate.sequence.0) != index,
                 _ => false,
@@ -204,12 +204,12 @@ fn the_last_copy_of_an_old_block_is_kept_below_a_gap() {
             }
         }
         assert!(views.len() == 2 && views[0] < views[1], "{views:?}");
-        for index in 0..4 {
+        for (index, machine) in world.machines[..4].iter_mut().enumerate() {
             let is_hit = |record: &Record| match block_at(record) {
                 Some(at) if index == 2 => holes.contains(&at),
                 at => at == Some(5),
             };
-            assert!(world.machines[index].disk.corrupt_records(is_hit) > 0);
+            assert!(machine.disk.corrupt_records(is_hit) > 0);
         }
         // Let the view changes happen before any block can be fetched.
         world.rule(None, None, Some(Kind::Data), RuleEffect::Drop);

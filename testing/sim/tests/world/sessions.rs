@@ -65,8 +65,8 @@ fn sessions_retry_after_an_outage_longer_than_their_deadline() {
 #[test]
 fn a_single_response_is_not_accepted() {
     let mut world = with_sessions(4, 2, &[]);
-    for index in 1..4 {
-        world.machines[index].adversary.lie(Box::new(Silent));
+    for machine in &mut world.machines[1..4] {
+        machine.adversary.lie(Box::new(Silent));
     }
     // Let responses that were already sent arrive.
     world.run_for(10_000);

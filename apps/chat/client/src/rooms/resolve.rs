@@ -168,7 +168,7 @@ impl ChatSession {
             )));
         }
         self.resolved_names.lock().unwrap_or_else(PoisonError::into_inner).insert(key, name.clone());
-        Ok(PersonLookup { key, first_contact: Some(name).filter(|_| !is_verified), has_tag: !tag.is_empty() })
+        Ok(PersonLookup { key, first_contact: (!is_verified).then_some(name), has_tag: !tag.is_empty() })
     }
 
     /// Looks for a name on the verified rosters, including those that this device has not seen yet.

@@ -34,7 +34,7 @@ impl ImportedMessages {
             Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
             bytes => bytes.map_err(|error| files::cannot("read", &path, &error))?,
         };
-        Ok(bytes.chunks_exact(RECORD_BYTES).filter_map(|record| decode(record).ok()).collect())
+        Ok(bytes.as_chunks::<RECORD_BYTES>().0.iter().filter_map(|record| decode(record).ok()).collect())
     }
 
     /// Opens a room's list for adding messages. The first one overwrites a torn last record.

@@ -66,10 +66,8 @@ impl Rename {
         };
         let text = format!("the room is now shown as {}{}", escape_name(&room), format_title(&shown));
         // An encrypted room has only a random ID and a title, so its title must not become empty.
-        let name = || {
-            Some(context.room_names().of(&room))
-                .filter(|_| is_random_name(&room) && context.is_encrypted(&room))
-        };
+        let name =
+            || (is_random_name(&room) && context.is_encrypted(&room)).then(|| context.room_names().of(&room));
         let shown = Title {
             title: Some(shown.title).filter(|title| !title.is_empty()).or_else(name).unwrap_or_default(),
             ..shown

@@ -261,7 +261,7 @@ async fn forwarding_resumes_after_a_peer_closes_the_connection(scene: &mut Scene
     scene.push.seen(0, &scene.ben, 1, false).await;
     scene.push.cluster.replicas.start_replica(ReplicaId(3)).await.unwrap();
     let acknowledging = async {
-        for block in 2.. {
+        for block in 2..=u64::MAX {
             scene.push.seen(0, &scene.ben, block, false).await;
             tokio::time::sleep(Duration::from_millis(250)).await;
         }

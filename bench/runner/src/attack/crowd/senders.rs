@@ -44,7 +44,7 @@ pub(super) async fn bad_signatures(targets: &Arc<Targets>) {
 async fn send_conflicting_requests(targets: Arc<Targets>, number: usize, has_second_signature: bool) {
     let Some(key) = key() else { return };
     let mut links: Vec<Option<Link>> = (0..targets.n()).map(|_| None).collect();
-    for nonce in 1.. {
+    for nonce in 1..u64::MAX {
         let good = request(&targets, &key, nonce, 1);
         let other = if has_second_signature {
             request(&targets, &key, nonce, 2)
@@ -92,7 +92,7 @@ pub(super) async fn backups_only(targets: &Arc<Targets>) {
     crowd(targets, BACKUP_ONLY_CLIENTS, |targets, number| async move {
         let Some(key) = key() else { return };
         let mut links: Vec<Option<Link>> = (0..targets.n()).map(|_| None).collect();
-        for nonce in 1.. {
+        for nonce in 1..u64::MAX {
             let good = frame(vec![request(&targets, &key, nonce, 3)]);
             for (replica, link) in links.iter_mut().enumerate().filter(|(replica, _)| *replica != leader) {
                 targets.send(link, number, replica, std::slice::from_ref(&good)).await;

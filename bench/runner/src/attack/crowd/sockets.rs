@@ -57,7 +57,7 @@ pub(super) async fn slow_loris(targets: &Arc<Targets>) {
 // Faults: F-X02
 pub(super) async fn handshakes(targets: &Arc<Targets>) {
     crowd(targets, HANDSHAKE_CLIENTS, |targets, number| async move {
-        for round in 0.. {
+        for round in 0..usize::MAX {
             let from = number + round * HANDSHAKE_CLIENTS;
             match targets.connect(from, targets.target(from)).await {
                 Some(_) => targets.sent(),

@@ -249,7 +249,7 @@ impl Outbox {
             for request in &mut contents.waiting {
                 if let Some(operation) = replace(&request.operation) {
                     // R13: only a salted request is expected to differ from its form before a move.
-                    request.id = request.id | SALTED;
+                    request.id |= SALTED;
                     request.operation = operation;
                     request.is_handed_over = false;
                 }

@@ -250,8 +250,8 @@ impl Cluster {
         let mut used_us = 0;
         while let Some((cost_us, _)) = self.replicas[id].threads[thread].front_mut() {
             let part_us = (slice_us - used_us).min(*cost_us);
-            *cost_us = *cost_us - part_us;
-            used_us = used_us + part_us;
+            *cost_us -= part_us;
+            used_us += part_us;
             let finished = self.replicas[id].threads[thread].pop_front_if(|(cost_us, _)| *cost_us == 0);
             let Some((_, job)) = finished else { break };
             self.finish(id, job);

@@ -18,7 +18,7 @@ pub(super) fn read_sums(backend: &dyn Backend) -> Result<Option<Buckets>, Backen
         if value.len() != members.len() * BUCKET_BYTES {
             return Ok(None);
         }
-        for (bucket, bytes) in members.zip(value.chunks_exact(BUCKET_BYTES)) {
+        for (bucket, bytes) in members.zip(value.as_chunks::<BUCKET_BYTES>().0) {
             // Leave empty buckets alone, so that they keep sharing one hash and its digest.
             if !is_empty_sum(bytes) {
                 let sum = LtHash::of_value(&value).or_else(|| LtHash::from_bytes(bytes));

@@ -30,7 +30,7 @@ impl Failing {
 
     fn spend(&self) -> Result<(), BackendError> {
         self.countdown
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
             .map(|_| ())
             .map_err(|_| BackendError("no space left on the device".into()))
     }

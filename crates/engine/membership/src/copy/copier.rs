@@ -341,7 +341,7 @@ impl Copier {
     /// responses may have advanced the ledger since that visit began.
     fn take_visit(&mut self) {
         self.wait = Wait::Nothing;
-        self.misses = self.misses + 1;
+        self.misses += 1;
         if let Some((visit, fetched)) = self.finished.pop_front() {
             self.digests.on_response(visit.member.consensus_key, visit.digest);
             self.steps.push_back(Step::CompareDigests);
@@ -379,7 +379,7 @@ impl Copier {
         if self.digests.is_different() {
             self.repairs.on_repair(checkpoint);
         }
-        self.states_fetched = self.states_fetched + 1;
+        self.states_fetched += 1;
         self.wait = Wait::Transfer;
         outbox.close(|channel| matches!(channel, Channel::Copy(key) if self.visits.contains_key(&key)));
         (self.visits, self.finished) = Default::default();

@@ -77,7 +77,7 @@ impl LeaderObservations {
             // V3: a block is not committed in time.
             (Suspicion::BlockStuck, after(late)),
             // V6: the view has committed nothing.
-            (Suspicion::ViewStuck, after(Some(stuck).filter(|_| self.is_stuck))),
+            (Suspicion::ViewStuck, after(self.is_stuck.then_some(stuck))),
             // V6: a leader with no room suspects itself, because a new view always allows one
             // block.
             (Suspicion::ViewStuck, after(full)),

@@ -192,7 +192,7 @@ impl Replica {
         let mut due = self.timers.status_at.min(self.resend_due());
         let mut add = |at: Option<Instant>| due = at.map_or(due, |at| due.min(at));
         if self.is_proposer() {
-            add(Some(self.timers.heartbeat_at).filter(|_| !self.is_quiet()));
+            add((!self.is_quiet()).then_some(self.timers.heartbeat_at));
             let has_room = self
                 .current
                 .voted

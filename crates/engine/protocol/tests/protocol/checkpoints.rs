@@ -259,9 +259,8 @@ fn a_laggard_beyond_retention_fetches_the_state() {
     assert_eq!(cluster.replica(3).status().pending, 40);
     run(&mut cluster, 1, 40);
     cluster.loses = Box::new(|_, _, _| false);
-    for i in 0..3 {
-        let keep = cluster.nodes[i].archive.split_off(&Sequence(33));
-        cluster.nodes[i].archive = keep;
+    for node in &mut cluster.nodes[..3] {
+        node.archive = node.archive.split_off(&Sequence(33));
     }
     cluster.run_ms(2_500);
     let asked = cluster.nodes[3].others.iter().filter_map(|output| match output {
@@ -318,10 +317,9 @@ pub(crate) fn fetching_a_state(leap: usize) -> Cluster {
     cluster.loses = Box::new(|from, to, _| from == 3 || to == 3);
     run(&mut cluster, 1, 40);
     cluster.loses = Box::new(|_, _, _| false);
-    for i in 0..3 {
-        let keep = cluster.nodes[i].archive.split_off(&Sequence(33));
-        cluster.nodes[i].archive = keep;
-        cluster.nodes[i].leaps = i < leap;
+    for (i, node) in cluster.nodes[..3].iter_mut().enumerate() {
+        node.archive = node.archive.split_off(&Sequence(33));
+        node.leaps = i < leap;
     }
     cluster.run_ms(2_500);
     assert_eq!(states_asked_for(&cluster).len(), 1);

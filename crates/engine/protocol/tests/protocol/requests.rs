@@ -279,14 +279,12 @@ fn a_leader_whose_blocks_are_full_of_large_requests_is_not_late() {
     let mut cluster = led_by_the_test(tunables);
     let long = |number: u64| request_of(session(number), 1, &[0; 3_000]);
     let status = cluster.replica(1).status();
-    let mut next = status.committed.0 + 1;
     let mut parent = status.committed_id;
-    for (turn, follower) in (0..1_750).zip((1..4).cycle()) {
+    for ((turn, follower), next) in (0..1_750).zip((1..4).cycle()).zip(status.committed.0 + 1..) {
         // It is relayed long before its turn.
         cluster.request(follower, long(turn + 9));
         let (header, batches) = block(0, 0, next, parent, EPOCH_US + cluster.now, &[long(turn)]);
         (1..4).for_each(|to| cluster.give(0, to, propose(&header, &batches)));
-        next = next + 1;
         parent = header.body.id();
         cluster.run_us(2_000);
     }

@@ -104,7 +104,7 @@ fn hide_behind(filler: &[Request]) {
             let requests = if turn == 100 { &work[..] } else { filler };
             let (header, batches) = block(0, 0, next, parent, EPOCH_US + cluster.now, requests);
             (1..4).for_each(|to| cluster.give(0, to, propose(&header, &batches)));
-            next = next + 1;
+            next += 1;
             parent = header.body.id();
             cluster.run_us(2_000);
         }

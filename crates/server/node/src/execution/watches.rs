@@ -184,7 +184,7 @@ impl Watches {
         let query = watch.request.query.clone();
         let reading = watch.request.reading.clone();
         table.served = connection;
-        table.running = table.running + 1;
+        table.running += 1;
         let mut run = Run { watches: Arc::clone(self), id, ticket, found: None };
         let to: LookupCallback = Box::new(move |sequence, found| run.finish(sequence, found));
         Some(Input::Query { requester: Some(connection), query, reading, min_sequence: executed, to })

@@ -108,7 +108,8 @@ impl Group {
         let (segment, start) = at;
         let count = self.count();
         let first_index = self.first_index;
-        for (place, sector) in (0..count).zip(self.bytes[self.prefix_bytes..].chunks_exact_mut(SECTOR_BYTES))
+        for (place, sector) in
+            (0..count).zip(self.bytes[self.prefix_bytes..].as_chunks_mut::<SECTOR_BYTES>().0)
         {
             let header = SectorHeader {
                 used: le_u16(sector, 4),
@@ -130,7 +131,7 @@ impl Group {
         let mut from = usize::from(offset);
         let mut need = RECORD_HEADER_BYTES;
         for bytes_of_sector in
-            self.bytes[self.prefix_bytes..].chunks_exact(SECTOR_BYTES).skip(sector as usize)
+            self.bytes[self.prefix_bytes..].as_chunks::<SECTOR_BYTES>().0.iter().skip(sector as usize)
         {
             let used = usize::from(le_u16(bytes_of_sector, 4));
             bytes.extend_from_slice(&bytes_of_sector[HEADER_BYTES + from..HEADER_BYTES + used]);

@@ -146,7 +146,9 @@ impl Checksummer {
             bytes[16..48].copy_from_slice(&self.identity);
             let numbers =
                 [header.segment, header.first_index, header.promise, header.kept_segment, header.kept_index];
-            for (slot, number) in bytes[48..SEGMENT_HEADER_BYTES].chunks_exact_mut(8).zip(numbers) {
+            for (slot, number) in
+                bytes[48..SEGMENT_HEADER_BYTES].as_chunks_mut::<8>().0.iter_mut().zip(numbers)
+            {
                 slot.copy_from_slice(&number.to_le_bytes());
             }
             let checksum = header_checksum(copy, &bytes);

@@ -306,7 +306,7 @@ pub(crate) fn read_record(
         if bytes.len() != count * SECTOR_BYTES {
             return Ok(None);
         }
-        for bytes in bytes.chunks_exact(SECTOR_BYTES) {
+        for bytes in bytes.as_chunks::<SECTOR_BYTES>().0 {
             let Some(header) = seal.open(bytes, position.segment, sector) else { return Ok(None) };
             let from = match group {
                 None => usize::from(position.offset),

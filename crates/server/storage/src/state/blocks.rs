@@ -109,9 +109,9 @@ impl<B: StorageBackend> ChecksummedBlocks<B> {
             self.read_whole(block, block_offset(block)?, content)?;
             self.read_whole(block, checksum_offset(block)?, &mut seals)?;
             for ((number, content), found) in
-                (block..).zip(content.chunks_exact(BLOCK)).zip(seals.chunks_exact(CHECKSUM_ENTRY_BYTES))
+                (block..).zip(content.as_chunks::<BLOCK>().0).zip(seals.as_chunks::<CHECKSUM_ENTRY_BYTES>().0)
             {
-                let is_sealed = found == checksum_entry(number, content);
+                let is_sealed = *found == checksum_entry(number, content);
                 if number > 0 && !is_sealed {
                     return Err(damaged(format!("{BLOCK_PREFIX}{number} has the wrong checksum")));
                 }
@@ -246,7 +246,7 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBlocks<B> {
         for (block, bytes) in runs(first, data.len()) {
             let content = &data[bytes];
             let seals: Vec<u8> = (block..)
-                .zip(content.chunks_exact(BLOCK))
+                .zip(content.as_chunks::<BLOCK>().0)
                 .flat_map(|(number, content)| checksum_entry(number, content))
                 .collect();
             self.inner.write(block_offset(block)?, content)?;

@@ -15,7 +15,7 @@ mod savepoints;
 mod scratch;
 mod snapshot;
 
-use outvote_util::os::UnixMode as _;
+use outvote_util::os::{self, UnixMode as _};
 use std::fs::OpenOptions;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};

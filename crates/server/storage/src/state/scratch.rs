@@ -9,9 +9,9 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::blocks::ChecksummedBlocks;
 use redb::{BackendError, StorageBackend};
 
+use super::blocks::ChecksummedBlocks;
 use super::error_guard::Guard;
 use super::{StateOptions, StateStore, create};
 use crate::error::StorageError;

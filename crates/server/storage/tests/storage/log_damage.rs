@@ -332,7 +332,7 @@ fn a_sector_in_the_place_of_another_is_rejected() {
     for (from, to) in names.iter().flat_map(|from| names.iter().map(move |to| (from, to))) {
         let source = disk.content(from).unwrap().to_vec();
         let target = disk.content(to).unwrap().to_vec();
-        for (number, sector) in source.chunks_exact(SECTOR_BYTES).enumerate().step_by(3) {
+        for (number, sector) in source.as_chunks::<SECTOR_BYTES>().0.iter().enumerate().step_by(3) {
             // The same place in another segment, and other places in the same one.
             for place in [number, number + 1, number + 2, number + 7] {
                 let start = place * SECTOR_BYTES;

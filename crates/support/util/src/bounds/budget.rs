@@ -46,7 +46,7 @@ impl Reservation {
         let Budget { used, max } = &self.budget;
         let add = |used: usize| used.checked_add(more).filter(|used| used <= max);
         // Relaxed ordering suffices, because the counter guards no other memory.
-        let fits = used.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok();
+        let fits = used.try_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok();
         if fits {
             self.amount += more;
         }

@@ -36,7 +36,7 @@ impl Part {
     }
 
     pub(super) fn next_view(&mut self) {
-        self.view = self.view + 1;
+        self.view += 1;
         self.tip = 0;
         self.sits_out = 0;
         let shown = &mut self.shown[usize::from(self.view)];

@@ -169,7 +169,7 @@ impl WhatsAppChat {
         let mut only_texts = BTreeMap::new();
         for entry in entries.iter() {
             let Some((sender, start)) = entry.sender_and_text else { continue };
-            let line = Some(start).filter(|_| !entry.is_continued(text));
+            let line = (!entry.is_continued(text)).then_some(start);
             let only = only_texts.entry(sender).or_insert(line);
             *only = line.filter(|_| *only == line);
         }

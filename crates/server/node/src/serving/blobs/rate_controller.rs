@@ -304,7 +304,7 @@ mod tests {
             let delay_ms = queued * 1000 / CAPACITY;
             let leaving = (queued + rate / SECOND).min(CAPACITY / SECOND);
             queued = queued + rate / SECOND - leaving;
-            sent = sent + leaving;
+            sent += leaving;
             rate = run.with(1, &[30 + delay_ms; 3], true);
             // The first overshoot is larger, because the limit grows fast until then.
             longest_ms = if step < 3 * SECOND { 0 } else { longest_ms.max(delay_ms) };

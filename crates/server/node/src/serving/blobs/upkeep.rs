@@ -187,8 +187,8 @@ impl BlobService {
         missing.sort_by_key(|blob| failures.get(&blob.id).copied());
         for blob in missing.into_iter().take_while(|_| started.elapsed() < REPAIR_TIME) {
             if self.fetch(blob, None).await.is_ok() {
-                counts.stored = counts.stored + 1;
-                counts.missing = counts.missing - 1;
+                counts.stored += 1;
+                counts.missing -= 1;
                 publish(counts);
             } else {
                 *failures.entry(blob.id).or_default() += 1;

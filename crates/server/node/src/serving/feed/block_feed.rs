@@ -95,7 +95,7 @@ impl BlockFeed {
                 continue;
             };
             // No logic gives an empty block a result.
-            let root = Some(local.block.result_root).filter(|_| !local.block.results.is_empty());
+            let root = (!local.block.results.is_empty()).then_some(local.block.result_root);
             let is_confirmed = match root {
                 Some(root) => self.confirm(Topic::Results(at), at, root).await,
                 None => true,

@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-DdkgXm8Y.js";

@@ -1,0 +1,1 @@
+import{a as e,i,n,t}from"./hpke-CpxdQxBJ.js";var r=new n(e,i,t);export{r as suite};

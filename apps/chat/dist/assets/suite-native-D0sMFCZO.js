@@ -1,1 +1,0 @@
-import{a as e,i as t,n,t as r}from"./hpke-Bdw0y8MG.js";var i=new n(e,t,r);export{i as suite};
