@@ -6,7 +6,7 @@ import clientRules from '../../../packages/client/eslint.config.js';
 import svelteConfig from './svelte.config.js';
 
 export default typescript.config(
-  { ignores: ['node_modules', 'test-results', 'playwright-report'] },
+  { ignores: ['node_modules', 'build', 'test-results', 'playwright-report'] },
   ...clientRules,
   ...svelte.configs.recommended,
   {

@@ -33,7 +33,7 @@
 {:else if phase.kind === 'unreachable' && lazy.parts !== null}
   <lazy.parts.ServerDown description={phase.description} onretry={() => startup.start()} />
 {:else if phase.kind === 'failed' || phase.kind === 'unreachable'}
-  {@const reason = phase.kind === 'failed' ? phase.reason : `${location.host} is not responding`}
+  {const reason = $derived(phase.kind === 'failed' ? phase.reason : `${location.host} is not responding`)}
   <main class="alone">
     <h1>The chat could not be loaded</h1>
     <p>Try again, or open the chat at another machine’s address. Reason: {escapeName(reason)}.</p>
@@ -42,7 +42,7 @@
 {:else if phase.kind === 'waiting'}
   {#if lazy.parts !== null}<lazy.parts.Waiting description={phase.description} committee={phase.committee} />{/if}
 {:else if phase.kind === 'alarm'}
-  {@const { change, cluster } = phase}
+  {const { change, cluster } = $derived(phase)}
   {#if lazy.parts !== null}<lazy.parts.ChangedMachines {change} {cluster} onaccept={() => startup.acceptChange(cluster)} />{/if}
 {:else}
   {#key phase.chat}<ChatPage ready={phase.chat} />{/key}

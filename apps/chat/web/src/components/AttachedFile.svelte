@@ -20,8 +20,8 @@
     {:else if blob !== null}
       <div class="t12 dim">{summaryOf(blob.outgoing.data.size, blob.outgoing.durationMs)}, ready to be sent</div>
       {#if blob.versions !== null}
-        {@const { cleaned, original } = blob.versions}
-        {@const isOriginal = blob.outgoing === original}
+        {const { cleaned, original } = $derived(blob.versions)}
+        {const isOriginal = $derived(blob.outgoing === original)}
         <div class="t12">
           <span aria-live="polite">
             {#if isOriginal}

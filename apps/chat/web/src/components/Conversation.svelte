@@ -116,7 +116,7 @@
     <Messages bind:this={messages} {room} {title} onleave={() => composer?.focus()} />
     <StatusLine {room} />
     {#if view.offeredRoom !== null && view.offeredRoom !== room.name}
-      {@const offered = view.offeredRoom}
+      {const offered = $derived(view.offeredRoom)}
       <p class="silenced" role="status">
         “<bdi>{titleByName(chat, offered)}</bdi>” is ready.
         <button class="link" onclick={() => chat.open(offered)}>Open it</button>

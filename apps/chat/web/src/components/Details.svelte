@@ -142,7 +142,7 @@
       </div>
       <ul>
         {#each people as person (person.key)}
-          {@const { key, name } = person}
+          {const { key, name } = $derived(person)}
           <li>
             <button onclick={() => (view.dialog = key === me ? { kind: 'profile' } : { kind: 'person', room: room.name, key })}>
               <Avatar {name} person={key} size="s" /><span class="grow cut"><PersonName {key} claimed={name} /></span>

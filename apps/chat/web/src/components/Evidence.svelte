@@ -50,7 +50,7 @@
 <Dialog title="{liar} signed two conflicting versions">
   <ul class="votes two">
     {#each stories.toSorted((a, b) => Number(b.isLine) - Number(a.isLine)) as { hash, isLine, title, to, what } (hash)}
-      {@const kind = isLine ? 's' : 'x'}
+      {const kind = $derived(isLine ? 's' : 'x')}
       <li class={kind}>
         <span class={['v', kind]}>
           <svg class="g" viewBox="0 0 10 10" aria-hidden="true"><path d={isLine ? LINE : OTHER} /></svg>{proven?.accused}

@@ -56,7 +56,7 @@
         <legend>Choose the room’s new owner</legend>
         <div class="rows long">
           {#each candidates as person (person.key)}
-            {@const { key, name } = person}
+            {const { key, name } = $derived(person)}
             <div class="whole">
               <label class="act">
                 <Avatar {name} person={key} size="s" /><span class="grow cut"><PersonName {key} claimed={name} /></span>

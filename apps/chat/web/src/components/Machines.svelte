@@ -131,7 +131,7 @@
   <p class="t13 dim about">{about}</p>
   <ul class="rows" hidden={cluster.isCutOff}>
     {#each replicas as replica (replica.id)}
-      {@const side = cluster.side(replica)}
+      {const side = $derived(cluster.side(replica))}
       <li data-replica={replica.id} data-side={side}>
         <StatusIcon marks={[markOf(side)]} size={9} />
         <span class="grow t13">
@@ -215,7 +215,7 @@
     <summary><Icon name="next" small />Details</summary>
     <dl>
       {#each replicas as replica (replica.id)}
-        {@const lag = cluster.lag(replica)}
+        {const lag = $derived(cluster.lag(replica))}
         <dt>{cluster.nameOf(replica.id)}</dt>
         <dd data-facts={replica.id}>
           {replica.leader ? 'leader, ' : ''}view {replica.view}, {lag === 0

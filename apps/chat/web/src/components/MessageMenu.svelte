@@ -66,7 +66,7 @@
         <button class="grow" onclick={() => then(() => copy(item.text))}><Icon name="copy" />Copy</button>
       </li>{/if}
     {#if !item.isDeleted && item.file?.blob?.waveform.length && !saving.get(item.file.file)?.isRunning}
-      {@const file = item.file}
+      {const file = $derived(item.file)}
       <li>
         <button class="grow" onclick={() => then(() => saveFile(chat, room.name, file))}><Icon name="save" />Download</button>
       </li>

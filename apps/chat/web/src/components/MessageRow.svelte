@@ -121,7 +121,7 @@
   </div>
 {:else}
   {#snippet more(message: MessageItem)}
-    {@const quote = quoteOf(message)}
+    {const quote = $derived(quoteOf(message))}
     {#if quote !== null}
       <button class="quote cut" tabindex={isActive ? 0 : -1} onclick={() => ongo(quote)}>
         <Quoted {room} index={quote} />
@@ -158,7 +158,7 @@
           onopen={(kind) => waiting === null && (view.dialog = { kind, room: room.name, index: message.index })}
         />{/if}
       {#if message.reported !== null}
-        {@const { room: where, index } = message.reported}
+        {const { room: where, index } = $derived(message.reported)}
         <button class="link t13" tabindex={isActive ? 0 : -1} onclick={() => chat.goTo(where, index)}>
           See the reported message
         </button>

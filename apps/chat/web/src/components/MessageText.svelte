@@ -44,9 +44,8 @@
   {:else}
     <p class="text" dir="auto">
       <span class="words">
-        {#each block.pieces as piece, place (place)}{#if piece.kind === 'link'}{@const here = invitationHere(
-              piece.text,
-              chat.committee.cluster,
+        {#each block.pieces as piece, place (place)}{#if piece.kind === 'link'}{const here = $derived(
+              invitationHere(piece.text, chat.committee.cluster),
             )}<a
               class="link"
               href={here ?? targetOf(piece.text)}

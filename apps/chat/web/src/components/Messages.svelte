@@ -442,7 +442,7 @@
 </script>
 
 {#snippet readBy(index: number)}
-  {@const people = readers?.get(index)}
+  {const people = $derived(readers?.get(index))}
   {#if people !== undefined && lazy.parts !== null}<lazy.parts.ReadFaces {people} />{/if}
 {/snippet}
 
@@ -477,7 +477,7 @@
   {:else}
     <ol bind:this={list} style:padding-top="{viewport.above}px">
       {#each viewport.shown as item (item.index)}
-        {@const pulled = gestures && holds(item, gestures.pulled?.index) ? gestures.pulled : null}
+        {const pulled = $derived(gestures && holds(item, gestures.pulled?.index) ? gestures.pulled : null)}
         <li
           data-row={item.index}
           data-index={item.index}
@@ -501,8 +501,8 @@
       {/each}
       {#if viewport.below > 0}<li aria-hidden="true" style:height="{viewport.below}px"></li>{/if}
       {#each pending as item (item.waiting.identity)}
-        {@const { own, state } = item.waiting}
-        {@const pulled = gestures?.pulled?.index === item.index ? gestures.pulled : null}
+        {const { own, state } = $derived(item.waiting)}
+        {const pulled = $derived(gestures?.pulled?.index === item.index ? gestures.pulled : null)}
         <li
           data-row={item.index}
           data-state={own?.state.kind}
@@ -533,7 +533,7 @@
   {/each}
 </div>
 {#if jump !== null && jump.index === wanted}
-  {@const { index } = jump}
+  {const { index } = $derived(jump)}
   <div class="jump up" role="status">
     {#if jump.hasFailed}
       <button class="btn small" onclick={() => go(index)}>The message could not be loaded. Try again</button>

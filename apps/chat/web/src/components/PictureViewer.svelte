@@ -279,7 +279,7 @@
     {#if download?.isRunning}
       <div class="loading"><Progress label="Loading the original" done={download.receivedBytes} size={item.file.size} /></div>
     {:else if download?.errorText}
-      {@const failed = download}
+      {const failed = $derived(download)}
       <p class="loading t13" role="alert">
         The original could not be loaded: {escapeName(failed.errorText)}.
         <button class="link" onclick={() => loadOriginal(failed)}>Try again</button>

@@ -77,7 +77,7 @@
     />
     <Choice icon="leave" label="Sign out" about="For a borrowed or shared computer" asks onclick={() => (isSigningOut = true)} />
     {#each blocked.keys as one (one)}
-      {@const person = chat.people.shown(one)}
+      {const person = $derived(chat.people.shown(one))}
       <!-- This browser may have blocked people in an earlier chat. -->
       {#if person !== ''}<Choice icon="block" label="Unblock {person}" onclick={() => blocked.set(one, false)} />{/if}
     {/each}

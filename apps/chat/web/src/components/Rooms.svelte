@@ -109,7 +109,7 @@
   <nav aria-label="Rooms, latest first" onkeydown={move}>
     <ul>
       {#each listed as room (room.name)}
-        {@const unread = rooms.unread(room)}
+        {const unread = $derived(rooms.unread(room))}
         <li>
           <a
             class={['room-row', { unread: unread > 0 }]}
@@ -132,7 +132,7 @@
             {#if room.latest === null && (!isEmpty(room) || room.createdUs === 0)}
               <span></span>
             {:else}
-              {@const timeUs = room.latest?.timeUs ?? room.createdUs}
+              {const timeUs = $derived(room.latest?.timeUs ?? room.createdUs)}
               <time datetime={machineTime(timeUs)}>{shortTime(timeUs, now.ms)}</time>
             {/if}
             <p class="cut" dir={directionOf(preview(room))}>{preview(room)}</p>

@@ -262,7 +262,7 @@
   <div id="hits" role="listbox" aria-label="Results" bind:this={list}>
     {#each hits as hit, at (hit.id)}
       {#if hit.group !== hits[at - 1]?.group}<div class="h" role="presentation">{hit.group}</div>{/if}
-      {@const [before, found, behind] = parts(hit.text)}
+      {const [before, found, behind] = $derived(parts(hit.text))}
       <!-- Keyboard users choose a result from the search field. -->
       <!-- svelte-ignore a11y_click_events_have_key_events -->
       <div role="option" id="hit-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(hit)}>

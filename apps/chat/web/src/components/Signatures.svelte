@@ -92,8 +92,8 @@
 
 <ul class="votes">
   {#each verdict.committee.members as member, id (member.consensusKey)}
-    {@const word = wordFor(id)}
-    {@const colour = word === 'signed' ? 'ok' : word === 'not needed' ? 'dim' : 'bad'}
+    {const word = $derived(wordFor(id))}
+    {const colour = $derived(word === 'signed' ? 'ok' : word === 'not needed' ? 'dim' : 'bad')}
     <li class={{ x: colour === 'bad' }} data-vote={word}>
       <svg class={colour} width="18" height="18" viewBox="0 0 10 10" fill="currentColor" aria-hidden="true">
         <path d={SHAPES[word]} fill-rule="evenodd" />

@@ -9,8 +9,8 @@
 
 <svg width={size} height={size} viewBox="0 0 {side} {side}" aria-hidden="true">
   {#each marks as mark, at (at)}
-    {@const x = (at % columns) * 9}
-    {@const y = Math.floor(at / columns) * 9}
+    {const x = $derived((at % columns) * 9)}
+    {const y = $derived(Math.floor(at / columns) * 9)}
     {#if mark === 'lies'}
       <path d="M{x + 3.5} {y - 0.2}l4.1 7.4h-8.2z" fill={isLogo ? 'var(--ink)' : 'var(--lie)'} />
     {:else if mark === 'away'}

@@ -123,7 +123,7 @@
         : 'Three machines show the message “at 7”. One shows “at 9”, and is outvoted.'}
     >
       {#each isTrusting ? Array.from({ length: Math.min(4, committee.n) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as sample, at (at)}
-        <figure class:no={sample === 'at 9'}>
+        <figure class={{ no: sample === 'at 9' }}>
           <span>{sample}</span>
           <svg
             width="56"

@@ -102,7 +102,7 @@
     {/each}
   {/key}
   {#each wires as { from, to, card, kind, x, y } (`${from} ${to}`)}
-    {@const word = wordOn(card, answers)}
+    {const word = $derived(wordOn(card, answers))}
     {#if onturn}
       <button
         class="on-wire"

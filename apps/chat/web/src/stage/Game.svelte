@@ -27,7 +27,7 @@
       <li>
         <Ballot card={answer} word={DINNER[answer]} />
         {#each { length: Math.max(QUORUM, voters.length) }, at (at)}
-          {@const voter = voters[at] ?? ''}
+          {const voter = $derived(voters[at] ?? '')}
           <i class={{ lie: Object.values(LIARS).includes(voter), none: voter === '' }}>{voter}</i>
         {/each}
         <b class={voters.length < QUORUM ? '' : outcome.isSplit ? 'split' : 'ok'}>{result}</b>

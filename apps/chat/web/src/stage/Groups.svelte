@@ -16,7 +16,7 @@
   {#if second !== undefined}<p class="group second">{second}<span class="sr">{members(row.slice(1))}</span></p>{/if}
   {#if isMarked}<p class="shared">In both groups<span class="sr">{members(row.slice(1, -1))}</span></p>{/if}
   {#each row as id, at (id)}
-    {@const role = roleOf(id)}
+    {const role = $derived(roleOf(id))}
     <div class={['member', role]} style:grid-column={at + 1}>
       <i><span class="sr">Machine&nbsp;</span>{id}</i>
       <small>{role}</small>

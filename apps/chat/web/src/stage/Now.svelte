@@ -26,7 +26,7 @@
 {/if}
 <div class="present">
   {#each facts.machines as machine (machine.id)}
-    {@const { id, state, leads } = machine}
+    {const { id, state, leads } = $derived(machine)}
     <button
       class={['machine', { lies: isLiar(machine), away: state === 'away' || state === 'voteless' }]}
       aria-haspopup="menu"

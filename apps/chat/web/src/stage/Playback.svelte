@@ -76,7 +76,7 @@
       <div class={{ current: one === step }}>
         <Caption what={one.what} reason={one.reason} />
         {#if one.more === 'order'}
-          {@const order = orderOf(one)}
+          {const order = $derived(orderOf(one))}
           <div class="order" role="img" aria-label="Order of leaders: {order.filter((id) => !one.liars.includes(id)).join(', ')}">
             {#each order as id, turn (turn)}
               {turn > 0 ? '→' : ''}<i class={{ on: turn === 1, off: turn === 0 || one.liars.includes(id) }}>
@@ -115,7 +115,7 @@
   </div>
 </Frame>
 {#if signed !== null}
-  {@const liar = replicaName(signed.liars[0] ?? 0)}
+  {const liar = $derived(replicaName(signed.liars[0] ?? 0))}
   <Dialog title="{liar} signed both" onclose={() => (signed = null)}>
     <ul class="signatures">
       {#each ['aAD', 'bBD'] as cards (cards)}

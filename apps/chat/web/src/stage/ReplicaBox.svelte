@@ -52,8 +52,8 @@
   {:else}
     <span class="ballots" aria-hidden="true">
       {#each ballots as card, from (from)}
-        {@const before = waiting(from)}
-        {@const isCrossedOut = picture.isCrossedOut === true && liars.includes(from)}
+        {const before = $derived(waiting(from))}
+        {const isCrossedOut = $derived(picture.isCrossedOut === true && liars.includes(from))}
         <span class={{ awaited: before }} style:--landing="{before?.untilMs ?? 0}ms">
           <Ballot {card} {from} word={word(card, from)} kind={isCrossedOut ? 'struck' : ''} />
           {#if before}<Ballot card={before.card} {from} word={word(before.card, from)} kind="before" />{/if}

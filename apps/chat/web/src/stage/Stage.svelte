@@ -339,6 +339,6 @@
   </div>
 {/if}
 {#if menu !== null}
-  {@const id = menu}
+  {const id = $derived(menu)}
   <MachineMenu {id} onchoose={(behaviour) => applyBehaviour(id, behaviour)} onclose={() => (menu = null)} />
 {/if}

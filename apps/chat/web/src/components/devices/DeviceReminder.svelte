@@ -10,7 +10,7 @@
 </script>
 
 {#if inactiveDevice !== undefined}
-  {@const { key } = inactiveDevice}
+  {const { key } = $derived(inactiveDevice)}
   <span class="cut">
     <bdi>{deviceName(inactiveDevice)}</bdi> has not been used since {dayName(devices.usedUs(inactiveDevice))}.
   </span>

@@ -93,8 +93,8 @@
     </ul>
     <small><button class="link" onclick={() => joining.stop()}>Cancel</button></small>
   {:else if joining.asking !== ''}
-    {@const now = escapeName(chat.name ?? '')}
-    {@const then = escapeName(joining.asking)}
+    {const now = $derived(escapeName(chat.name ?? ''))}
+    {const then = $derived(escapeName(joining.asking))}
     <h1 tabindex="-1" {@attach focus}>Switch from <bdi>{now}</bdi> to <bdi>{then}</bdi>?</h1>
     <p class="lead">
       This browser then no longer reads or writes as <bdi>{now}</bdi>, and that name stays taken. Continue only if the code is

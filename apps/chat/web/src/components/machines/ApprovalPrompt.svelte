@@ -18,7 +18,7 @@
 </script>
 
 {#if asked !== undefined}
-  {@const { id } = asked}
+  {const { id } = $derived(asked)}
   <span>A change of machines needs your approval.</span>
   <button class="link" onclick={() => (view.dialog = { kind: 'change', id })}>Review</button>
 {:else}

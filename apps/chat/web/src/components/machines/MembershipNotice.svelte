@@ -33,7 +33,7 @@
 </script>
 
 {#if committeeFollower.fork !== null}
-  {@const { committee: ended, signedBoth } = committeeFollower.fork}
+  {const { committee: ended, signedBoth } = $derived(committeeFollower.fork)}
   <p class="t13 about bad">
     Two conflicting changes to the list of machines were both signed, so more machines are lying than can be outvoted. These
     machines signed both:

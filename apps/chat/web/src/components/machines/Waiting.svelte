@@ -63,7 +63,7 @@
       machine switched on.
     </small>
   {:else}
-    {@const { approvedBy } = change}
+    {const { approvedBy } = $derived(change)}
     <Approvals
       needed={committee.quorum}
       statuses={committee.members.map((_, id) => ({ name: nameOf(id), word: approvedBy.includes(id) ? 'yes' : 'not yet' }))}

@@ -60,7 +60,7 @@
         <legend>Choose a room</legend>
         <div class="rows long">
           {#each rooms as room (room.name)}
-            {@const title = shownTitle(chat, room)}
+            {const title = $derived(shownTitle(chat, room))}
             <div class="whole">
               <label class="act">
                 <Avatar

@@ -65,10 +65,10 @@
 
 <dialog class="viewer" aria-labelledby="video-title" tabindex="-1" bind:this={dialog} onclose={() => view.closed(owner)}>
   {#if item !== undefined && file !== null && playback !== null}
-    {@const { failure, download } = playback}
-    {@const isUnplayable = failure === 'unplayable' || (failure === null && lacksFrames)}
-    {@const isInterrupted = failure === 'interrupted'}
-    {@const save = saving.get(file.file)}
+    {const { failure, download } = $derived(playback)}
+    {const isUnplayable = $derived(failure === 'unplayable' || (failure === null && lacksFrames))}
+    {const isInterrupted = $derived(failure === 'interrupted')}
+    {const save = $derived(saving.get(file.file))}
     <div class="bar">
       <button class="icon" aria-label="Back to the room" onclick={() => view.dismiss()}><Icon name="back" /></button>
       <div class="grow">

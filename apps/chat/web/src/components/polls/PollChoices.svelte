@@ -38,8 +38,8 @@
 <p class="text question" dir="auto" {id}>{poll.question}</p>
 <div class="choices" role="group" aria-labelledby={id}>
   {#each poll.choices as { label, places }, at (at)}
-    {@const standing = standings?.[at]}
-    {@const named = standing?.placed.slice(0, MAX_NAMED) ?? []}
+    {const standing = $derived(standings?.[at])}
+    {const named = $derived(standing?.placed.slice(0, MAX_NAMED) ?? [])}
     <button aria-pressed={at === chosen} aria-disabled={isDisabled} tabindex={isStop ? 0 : -1} onclick={() => onchoose(at)}>
       <span class="tick">
         {#if at === chosen}<Icon name={isPending ? 'clock' : 'check'} small />{/if}

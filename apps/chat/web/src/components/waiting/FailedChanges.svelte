@@ -16,7 +16,7 @@
 </script>
 
 {#each chat.sender.waiting as request (request)}
-  {@const { change } = request}
+  {const { change } = $derived(request)}
   {#if change?.room === room.name && request.isOver}
     <li class="note" data-testid="failed-change">
       <span role="status">{OUTCOMES[change.kind]}: {escapeName(reasonOf(request))}.</span>

@@ -80,14 +80,14 @@
   {/if}
   <button class="link" onclick={dismiss}>Remove</button>
   {#if one.state.kind === 'rejected' && one.nonce !== null}
-    {@const { nonce } = one}
+    {const nonce = $derived(one.nonce)}
     <button class="link" onclick={() => (view.dialog = { kind: 'refusal', nonce })}>Proof</button>
   {/if}
 {:else if one.isWithdrawn}
   Will be deleted when the machines are back{!isWithdrawalStored(one) ? ' and this app is open' : ''}. Others may see it until
   then.
 {:else if statusOf(one) !== ''}
-  {@const request = one}
+  {const request = $derived(one)}
   {#if one.isHandedOver}<Icon name="clock" small />{/if}{statusOf(one)}
   <button class="link" onclick={() => chat.sender.withdraw(request)}>{one.nonce === null ? 'Cancel' : 'Delete'}</button>
 {/if}

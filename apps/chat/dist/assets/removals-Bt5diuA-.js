@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-DYv-L136.js";
