@@ -100,7 +100,8 @@ pub(super) fn save_records(_: &Path, _: &str) -> Result<(), Failure> {
 pub(crate) fn connector_to(
     _: &OverlayConfig,
     _: Digest,
-    _: (PublicKey, &[SocketAddr]),
+    _: PublicKey,
+    _: &[SocketAddr],
     _: &str,
 ) -> Result<Connector, Failure> {
     Err(Failure::usage(NOT_AVAILABLE))
