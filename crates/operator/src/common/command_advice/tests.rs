@@ -4,8 +4,9 @@ use super::{PHRASES, with_commands};
 use std::path::Path;
 
 /// The crates that a program compiles if it embeds a replica.
-const LIBRARY: &str =
-    "client crypto directory ledger membership node outvote overlay sdk session storage transport types wal";
+const LIBRARY: &str = "client/client client/session engine/crypto engine/ledger engine/membership \
+    engine/types outvote sdk server/directory server/node server/overlay server/storage \
+    server/transport server/wal";
 /// Text that only commands print, or that is for the operator of an HTTP server or a demo.
 const FOR_OPERATORS: [&str; 5] =
     ["node/src/demo", "node/src/http", "directory/src/refusal.rs", "membership/src/obstacles.rs", "tests"];
@@ -15,7 +16,8 @@ fn read_sources(path: &Path, sources: &mut Vec<(String, String)>) {
     if path.is_dir() {
         return path.read_dir().unwrap().for_each(|entry| read_sources(&entry.unwrap().path(), sources));
     }
-    let text = std::fs::read_to_string(path).unwrap_or_default();
+    let bytes = std::fs::read(path).unwrap();
+    let text = String::from_utf8_lossy(&bytes);
     let lines = text.lines().map(str::trim).filter(|line| !line.starts_with("//"));
     let code = lines.map(|line| line.strip_suffix('\\').map_or_else(|| format!("{line}\n"), String::from));
     sources.push((path.to_string_lossy().replace('\\', "/"), code.collect()));
