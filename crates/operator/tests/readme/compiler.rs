@@ -69,9 +69,8 @@ fn library_arguments() -> Vec<String> {
     let is_used = |hash: &str| metadata.windows(hash.len()).any(|bytes| bytes == hash.as_bytes());
     let (_, outvote, _) = builds_of("outvote").find(|(_, _, hash)| is_used(hash)).unwrap();
     let builds = entries(packages).flat_map(|package| entries(&package));
-    let used = builds.filter(|build| is_used(build.file_name().unwrap().to_str().unwrap()));
     let mut arguments: Vec<String> =
-        used.map(|build| format!("-Ldependency={}", build.join("out").display())).collect();
+        builds.map(|build| format!("-Ldependency={}", build.join("out").display())).collect();
     for (name, library) in [("outvote", outvote), ("outvote_operator", operator)] {
         for extension in ["rlib", "rmeta"] {
             arguments.push(format!("--extern={name}={}", library.with_extension(extension).display()));
