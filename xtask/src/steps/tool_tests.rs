@@ -58,8 +58,12 @@ fn build_selected(tree: &Tree) -> Result<Vec<Program>, String> {
         let program = programs.iter_mut().find(|program| program.name() == name);
         program.ok_or_else(|| format!("there is no test program `{name}`"))?.tests = Tests::Matching(filters);
     }
-    programs
-        .retain(|program| members.iter().any(|member| member.owns(program) && tree.is_tested(&member.name)));
+    // The product's other integration tests have run already.
+    programs.retain(|program| {
+        let is_repeated = matches!(program.tests, Tests::Matching(_)) || program.source.starts_with("src");
+        let is_new = |member: &Member| is_tool(&member.name) || is_repeated;
+        members.iter().any(|member| member.owns(program) && is_new(member) && tree.is_tested(&member.name))
+    });
     Ok(programs)
 }
 

@@ -1,17 +1,15 @@
 //! Checks that the workspace has no dependencies for features that a replica must not have, such as
 //! decompression or fetching URLs.
 
-/// The packages of the whole tree, those of tests included.
-fn packages() -> Vec<String> {
-    let lock = xtask::Tree::own().read("Cargo.lock").expect("Cargo.lock");
-    let names = lock.lines().filter_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
-    let names: Vec<String> = names.map(str::to_owned).collect();
-    assert!(names.iter().any(|name| name == "outvote-node"), "the list is read");
-    names
-}
-
-fn among(unwanted: &[&str]) -> Vec<String> {
-    packages().into_iter().filter(|name| unwanted.iter().any(|part| name.starts_with(part))).collect()
+/// Returns the packages, those of tests included, that depend on one whose name has such a prefix.
+fn users_of(prefixes: &[&str]) -> String {
+    let lock: toml::Table = xtask::Tree::own().read("Cargo.lock").expect("Cargo.lock").parse().expect("TOML");
+    let is_user = |package: &&toml::Value| {
+        let names = package.get("dependencies").and_then(toml::Value::as_array).into_iter().flatten();
+        names.filter_map(toml::Value::as_str).any(|name| prefixes.iter().any(|part| name.starts_with(part)))
+    };
+    let users = lock["package"].as_array().expect("packages").iter().filter(is_user);
+    users.filter_map(|package| package["name"].as_str()).collect::<Vec<_>>().join(" ")
 }
 
 // Nothing on the wire is compressed, so a small input cannot expand into a large one.
@@ -31,7 +29,16 @@ fn no_package_decompresses_data() {
         "bzip2",
         "xz2",
     ];
-    assert_eq!(among(&unpackers), Vec::<String>::new());
+    // img-parts decompresses only in `icc_profile`, which its one user never calls.
+    assert_eq!(users_of(&unpackers), "img-parts");
+    assert_eq!(users_of(&["img-parts"]), "outvote-chat-client");
+    let tree = xtask::Tree::own();
+    let sources: Vec<String> =
+        tree.files().into_iter().filter(|path| path.starts_with("apps/chat/client/src/")).collect();
+    assert!(!sources.is_empty());
+    for path in sources {
+        assert!(!tree.read(&path).expect("a source file").contains("icc_profile"), "{path}");
+    }
 }
 
 // A replica never fetches a URL for a user. It sends HTTP requests only to relays, to its router
@@ -51,16 +58,8 @@ fn only_nat_traversal_and_acme_use_http_clients() {
         "hyper-client",
         "minreq",
     ];
-    let lock: toml::Table = xtask::Tree::own().read("Cargo.lock").expect("Cargo.lock").parse().expect("TOML");
-    let uses_client = |package: &&toml::Value| {
-        let names = package.get("dependencies").and_then(toml::Value::as_array).into_iter().flatten();
-        names.filter_map(toml::Value::as_str).any(|name| clients.iter().any(|part| name.starts_with(part)))
-    };
-    let users = lock["package"].as_array().expect("packages").iter().filter(uses_client);
-    let users: Vec<&str> = users.filter_map(|package| package["name"].as_str()).collect();
-    let allowed =
-        "igd-next instant-acme iroh iroh-metrics iroh-relay n0-dns-resolver reqwest tokio-rustls-acme";
-    assert_eq!(users.join(" "), allowed);
+    let allowed = "instant-acme iroh iroh-metrics iroh-relay n0-dns-resolver reqwest tokio-rustls-acme";
+    assert_eq!(users_of(&clients), allowed);
     for path in ["crates/server/node/Cargo.toml", "apps/chat/Cargo.toml"] {
         let manifest = xtask::Tree::own().read(path).expect("manifest");
         assert!(!manifest.contains("\"client\""), "{path} enables hyper's client");
