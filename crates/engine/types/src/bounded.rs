@@ -1,6 +1,7 @@
 //! Vectors with a maximum length that is enforced during decoding, so that a forged length prefix
 //! cannot cause a large allocation.
 
+use crate::byte_storage::{ByteStorage, INLINE_BYTES_MAX};
 use crate::digest::Digest;
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -15,7 +16,7 @@ use core::ops::Deref;
 /// Maximum number of items for which the decoder reserves memory before it has read them.
 const FIRST_ALLOCATION_ITEMS: usize = 64;
 /// Number of bytes that the decoder reads from a byte string per step.
-const READ_STEP_BYTES: usize = 4096;
+pub(crate) const READ_STEP_BYTES: usize = 4096;
 
 /// A vector of at most `MAX` items.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -157,19 +158,25 @@ impl<T: BorshDeserialize, const MAX: usize> BoundedVec<T, MAX> {
 
 /// A byte string of at most `MAX` bytes.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Blob<const MAX: usize>(Vec<u8>);
+pub struct Blob<const MAX: usize>(pub(crate) ByteStorage);
 
 impl<const MAX: usize> Blob<MAX> {
     /// Wraps `bytes`, or returns `None` if there are more than `MAX`.
     #[must_use]
     pub fn new(bytes: Vec<u8>) -> Option<Self> {
-        (bytes.len() <= MAX).then_some(Self(bytes))
+        (bytes.len() <= MAX).then(|| Self(ByteStorage::from_vec(bytes)))
     }
 
     /// Returns the underlying bytes.
     #[must_use]
     pub fn into_inner(self) -> Vec<u8> {
-        self.0
+        self.0.into_vec()
+    }
+
+    /// Frees any memory that is reserved beyond the bytes.
+    #[doc(hidden)]
+    pub fn shrink_to_fit(&mut self) {
+        self.0.shrink_to_fit();
     }
 }
 
@@ -196,20 +203,30 @@ impl<const MAX: usize> BorshSerialize for Blob<MAX> {
 impl<const MAX: usize> BorshDeserialize for Blob<MAX> {
     fn deserialize_reader<R: Read>(reader: &mut R) -> Result<Self> {
         let count = bounded_length::<R, MAX>(reader)?;
-        read_steps(reader, count).map(Self)
+        if let Some(short) = [0; INLINE_BYTES_MAX].get_mut(..count) {
+            reader.read_exact(short)?;
+            return Ok(Self(ByteStorage::copy_of(short)));
+        }
+        read_steps(reader, count).map(|bytes| Self(ByteStorage::Owned(bytes)))
     }
 }
 
-/// Reads `count` bytes in small steps, so that a forged length wastes at most one step's worth of
-/// memory.
 fn read_steps<R: Read>(reader: &mut R, count: usize) -> Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(count.min(READ_STEP_BYTES));
-    while bytes.len() < count {
+    append_steps(reader, count, &mut bytes)?;
+    Ok(bytes)
+}
+
+/// Appends `count` bytes in small steps, so that a forged length wastes at most one step's worth of
+/// memory.
+pub(crate) fn append_steps<R: Read>(reader: &mut R, count: usize, bytes: &mut Vec<u8>) -> Result<()> {
+    let end = bytes.len() + count;
+    while bytes.len() < end {
         let start = bytes.len();
-        bytes.resize(count.min(start + READ_STEP_BYTES), 0);
+        bytes.resize(end.min(start + READ_STEP_BYTES), 0);
         reader.read_exact(&mut bytes[start..])?;
     }
-    Ok(bytes)
+    Ok(())
 }
 
 /// Decodes a byte string that has no maximum length, allocating only as data arrives. Use it
@@ -261,11 +278,11 @@ fn is_some<R: Read>(reader: &mut R) -> Result<bool> {
 }
 
 #[inline]
-fn length(count: usize) -> Result<u32> {
+pub(crate) fn length(count: usize) -> Result<u32> {
     u32::try_from(count).map_err(|_| Error::new(ErrorKind::InvalidInput, "longer than 4 GiB"))
 }
 
-fn bounded_length<R: Read, const MAX: usize>(reader: &mut R) -> Result<usize> {
+pub(crate) fn bounded_length<R: Read, const MAX: usize>(reader: &mut R) -> Result<usize> {
     let count = u32::deserialize_reader(reader)?;
     usize::try_from(count)
         .ok()

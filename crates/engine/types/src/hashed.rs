@@ -1,5 +1,6 @@
 //! An immutable value with a cached digest.
 
+use crate::byte_storage::SharedBuffer;
 use crate::digest::Digest;
 use crate::engine_rules::EngineRules;
 use alloc::sync::Arc;
@@ -21,6 +22,8 @@ struct Inner<T> {
     /// The version of the rules that the value needs. It selects the digest of a batch (M12), and
     /// the form of a request (M15).
     version: EngineRules,
+    /// The encoded operations of a request that was decoded into one buffer.
+    buffer: Option<SharedBuffer>,
 }
 
 impl<T: BorshSerialize> Hashed<T> {
@@ -34,7 +37,20 @@ impl<T: BorshSerialize> Hashed<T> {
 
 impl<T> Hashed<T> {
     pub(crate) fn with_digest(value: T, digest: Digest, version: EngineRules) -> Self {
-        Self(Arc::new(Inner { value, digest, version }))
+        Self::with_buffer(value, digest, version, None)
+    }
+
+    pub(crate) fn with_buffer(
+        value: T,
+        digest: Digest,
+        version: EngineRules,
+        buffer: Option<SharedBuffer>,
+    ) -> Self {
+        Self(Arc::new(Inner { value, digest, version, buffer }))
+    }
+
+    pub(crate) fn buffer(&self) -> Option<&SharedBuffer> {
+        self.0.buffer.as_ref()
     }
 
     pub(crate) fn version(&self) -> EngineRules {

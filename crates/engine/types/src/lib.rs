@@ -15,6 +15,7 @@
 extern crate alloc;
 
 pub mod bounded;
+mod byte_storage;
 pub mod codec;
 pub mod counters;
 pub mod digest;
@@ -55,6 +56,7 @@ pub mod ordered;
 pub mod reminder;
 pub mod reply;
 pub mod request;
+mod request_buffer;
 pub mod session_end;
 pub mod status_statement;
 pub mod view_change;

@@ -16,10 +16,12 @@ use crate::id::Nonce;
 use crate::limits::{MAX_OPERATIONS_PER_BLOCK, MAX_OPERATIONS_PER_REQUEST};
 use crate::merkle::{self, Path};
 use crate::reply::PayloadLeaf;
-use crate::request::{Operation, Request, RequestBody};
+use crate::request::{BodyEncoding, BodyHead, Operation, Request, RequestBody};
+use crate::request_buffer;
 use crate::signing::PublicKey;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use borsh::BorshSerialize as _;
 use borsh::io::{Read, Result, Write};
 
 /// The bit that marks the nested form in a request's encoded number of operations.
@@ -68,13 +70,21 @@ pub fn signed_digest(body: &Hashed<RequestBody>) -> Digest {
 
 /// Encodes a request's body together with its form.
 pub(crate) fn write_body<W: Write>(body: &Hashed<RequestBody>, writer: &mut W) -> Result<()> {
-    body.write_marked(if body.version() == EngineRules::V2 { MARK } else { 0 }, writer)
+    let mark = if body.version() == EngineRules::V2 { MARK } else { 0 };
+    BodyEncoding { body, mark, buffer: body.buffer() }.serialize(writer)
 }
 
 /// Decodes the output of `write_body`.
 pub(crate) fn read_body<R: Read>(reader: &mut R) -> Result<Hashed<RequestBody>> {
-    let (body, is_nested) = RequestBody::read_marked(MARK, reader)?;
-    Ok(if is_nested { hashed(body) } else { Hashed::new(body) })
+    let BodyHead { session, nonce, salt, count, is_marked } = BodyHead::read(MARK, reader)?;
+    let (operations, buffer) = request_buffer::read(count, reader)?;
+    let body = RequestBody { session, nonce, salt, operations };
+    let id = match buffer.as_ref() {
+        None => body.digest(),
+        buffer => Digest::of_canonical(&BodyEncoding { body: &body, mark: 0, buffer }),
+    };
+    let version = if is_marked { EngineRules::V2 } else { EngineRules::V1 };
+    Ok(Hashed::with_buffer(body, id, version, buffer))
 }
 
 /// Hashes an operation. `author` is `None` if it is the session's key. The request's ID keeps the

@@ -1,6 +1,7 @@
 //! Client requests: one or more operations, signed together with one session key and one nonce.
 
 use crate::bounded::{Blob, BoundedVec};
+use crate::byte_storage::SharedBuffer;
 use crate::digest::Digest;
 use crate::hashed::Hashed;
 use crate::id::Nonce;
@@ -43,6 +44,11 @@ pub struct Operation {
 }
 
 impl Operation {
+    /// Returns the size of an operation's canonical encoding in bytes.
+    pub(crate) const fn encoded_bytes(has_author: bool, payload_bytes: usize) -> usize {
+        6 + payload_bytes + if has_author { 96 } else { 0 }
+    }
+
     /// Returns the bytes that an author signs for the operation at `index` in the request
     /// identified by `session` and `nonce`.
     #[must_use]
@@ -86,21 +92,45 @@ impl RequestBody {
     pub fn digest(&self) -> Digest {
         Digest::of_canonical(self)
     }
+}
 
-    /// Encodes the body, and sets the bits of `mark` in its number of operations.
-    pub(crate) fn write_marked<W: Write>(&self, mark: u32, writer: &mut W) -> Result<()> {
-        let count = u32::try_from(self.operations.len()).map_err(|_| ErrorKind::InvalidInput)?;
-        let salt_mark = if self.salt.is_some() { SALT_MARK } else { 0 };
-        (self.session, self.nonce, count | salt_mark | mark).serialize(writer)?;
-        if let Some(salt) = &self.salt {
+/// Encodes a body, and sets the bits of `mark` in its number of operations.
+pub(crate) struct BodyEncoding<'a> {
+    pub(crate) body: &'a RequestBody,
+    pub(crate) mark: u32,
+    /// The encoding of the body's operations, if it is known.
+    pub(crate) buffer: Option<&'a SharedBuffer>,
+}
+
+impl BorshSerialize for BodyEncoding<'_> {
+    fn serialize<W: Write>(&self, writer: &mut W) -> Result<()> {
+        let RequestBody { session, nonce, salt, operations } = self.body;
+        let count = u32::try_from(operations.len()).map_err(|_| ErrorKind::InvalidInput)?;
+        let salt_mark = if salt.is_some() { SALT_MARK } else { 0 };
+        (session, nonce, count | salt_mark | self.mark).serialize(writer)?;
+        if let Some(salt) = salt {
             writer.write_all(salt)?;
         }
-        self.operations.iter().try_for_each(|operation| operation.serialize(writer))
+        match self.buffer {
+            Some(buffer) => writer.write_all(buffer),
+            None => operations.iter().try_for_each(|operation| operation.serialize(writer)),
+        }
     }
+}
 
-    /// Decodes a body whose number of operations may have the bit `mark`. Also returns true if it
-    /// has that bit.
-    pub(crate) fn read_marked<R: Read>(mark: u32, reader: &mut R) -> Result<(Self, bool)> {
+/// The part of an encoded body that precedes its operations.
+pub(crate) struct BodyHead {
+    pub(crate) session: PublicKey,
+    pub(crate) nonce: Nonce,
+    pub(crate) salt: Option<[u8; SALT_BYTES]>,
+    /// The number of operations, which is within its limit.
+    pub(crate) count: usize,
+    pub(crate) is_marked: bool,
+}
+
+impl BodyHead {
+    /// Decodes a head whose number of operations may have the bit `mark`.
+    pub(crate) fn read<R: Read>(mark: u32, reader: &mut R) -> Result<Self> {
         let (session, nonce, marked) = <(PublicKey, Nonce, u32)>::deserialize_reader(reader)?;
         let count = usize::try_from(marked & !(mark | SALT_MARK))
             .ok()
@@ -111,20 +141,21 @@ impl RequestBody {
         } else {
             Some(<[u8; SALT_BYTES]>::deserialize_reader(reader)?)
         };
-        let operations = BoundedVec::read_items(count, reader)?;
-        Ok((Self { session, nonce, salt, operations }, marked & mark != 0))
+        Ok(Self { session, nonce, salt, count, is_marked: marked & mark != 0 })
     }
 }
 
 impl BorshSerialize for RequestBody {
     fn serialize<W: Write>(&self, writer: &mut W) -> Result<()> {
-        self.write_marked(0, writer)
+        BodyEncoding { body: self, mark: 0, buffer: None }.serialize(writer)
     }
 }
 
 impl BorshDeserialize for RequestBody {
     fn deserialize_reader<R: Read>(reader: &mut R) -> Result<Self> {
-        Self::read_marked(0, reader).map(|(body, _)| body)
+        let BodyHead { session, nonce, salt, count, .. } = BodyHead::read(0, reader)?;
+        // The owner of a bare body can take its operations apart, so they share no buffer.
+        Ok(Self { session, nonce, salt, operations: BoundedVec::read_items(count, reader)? })
     }
 }
 
@@ -163,12 +194,11 @@ impl Request {
     /// Returns the size of the request's canonical encoding in bytes.
     #[must_use]
     pub fn encoded_bytes(&self) -> usize {
-        let operations: usize = self
-            .body
-            .operations
-            .iter()
-            .map(|o| 6 + o.payload.len() + o.author.as_ref().map_or(0, |_| 96))
-            .sum();
+        let bytes_of = |one: &Operation| Operation::encoded_bytes(one.author.is_some(), one.payload.len());
+        let operations = match self.body.buffer() {
+            Some(buffer) => buffer.len(),
+            None => self.body.operations.iter().map(bytes_of).sum(),
+        };
         64 + 32 + 8 + 4 + self.body.salt.map_or(0, |_| SALT_BYTES) + operations
     }
 }

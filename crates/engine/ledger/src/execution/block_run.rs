@@ -466,11 +466,10 @@ fn bounded(answer: Answer) -> Answer {
         Answer::Refused { code, message } if code.len() + message.len() > MAX_REFUSAL_BYTES => {
             Answer::refused("answer-too-long", "the application's reason exceeds 4 KiB")
         }
-        Answer::Done(bytes) => {
+        Answer::Done(mut bytes) => {
             // Encoders reserve hundreds of bytes, and results stay in memory until they are stored.
-            let mut bytes = bytes.into_inner();
             bytes.shrink_to_fit();
-            Answer::done(bytes)
+            Answer::Done(bytes)
         }
         answer @ Answer::Refused { .. } => answer,
     }

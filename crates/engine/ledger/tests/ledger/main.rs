@@ -2,6 +2,7 @@
 //! state transfer.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
+mod allocations;
 mod answers;
 mod changed_programs;
 mod charges;

@@ -10,4 +10,5 @@ mod judgements;
 mod messages;
 mod nested;
 mod quorum;
+mod request_buffer;
 mod trees;
