@@ -179,7 +179,7 @@ impl Commit<StateStore> for Changes {
         };
         let add_state = |batch: &mut Batch<'_>| {
             let rows = self.writes.rows().map(|(key, value)| Change { table: STATE, key, value });
-            rows.for_each(|change| batch.add(change));
+            batch.add_sorted(&rows.collect::<Vec<_>>());
         };
         if self.writes.is_empty() || self.archived.bytes() <= BLOCKS_WITH_STATE_MAX {
             store.commit_all(|batch| {

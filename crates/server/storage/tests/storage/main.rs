@@ -15,6 +15,7 @@ mod crash_points;
 mod disk;
 mod flips;
 mod folder;
+mod large_commits;
 mod log_crash;
 mod log_damage;
 mod log_misdirected;

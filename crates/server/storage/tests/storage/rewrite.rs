@@ -36,7 +36,8 @@ impl Modelled {
 
     fn write(&mut self, table: &'static str, keys: impl Iterator<Item = u32>, value: Option<&[u8]>) {
         let keys: Vec<_> = keys.map(u32::to_be_bytes).collect();
-        self.store.commit(keys.iter().map(|key| Change { table, key, value })).unwrap();
+        let changes: Vec<_> = keys.iter().map(|key| Change { table, key, value }).collect();
+        self.store.commit_all(|batch| batch.add_sorted(&changes)).unwrap();
         for key in keys {
             match value {
                 Some(value) => self.rows.insert((table, key.into()), value.into()),
