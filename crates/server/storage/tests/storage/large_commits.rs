@@ -34,17 +34,11 @@ fn open(disk: &Arc<Mutex<SimDisk>>, options: StateOptions) -> StateStore {
     StateStore::on_backend(DiskFile::open(Arc::clone(disk), "state").unwrap(), "state", options).unwrap()
 }
 
-/// A file in memory that counts the writes to it.
+/// A file in memory that counts the bytes that are written to it.
 #[derive(Debug, Default)]
 struct Counting {
     file: InMemoryBackend,
-    counts: Arc<Counts>,
-}
-
-#[derive(Debug, Default)]
-struct Counts {
-    writes: AtomicUsize,
-    written_bytes: AtomicUsize,
+    written_bytes: Arc<AtomicUsize>,
 }
 
 impl StorageBackend for Counting {
@@ -65,16 +59,15 @@ impl StorageBackend for Counting {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
-        self.counts.writes.fetch_add(1, Relaxed);
-        self.counts.written_bytes.fetch_add(data.len(), Relaxed);
+        self.written_bytes.fetch_add(data.len(), Relaxed);
         self.file.write(offset, data)
     }
 }
 
-fn counted(options: StateOptions) -> (StateStore, Arc<Counts>) {
+fn counted(options: StateOptions) -> (StateStore, Arc<AtomicUsize>) {
     let file = Counting::default();
-    let counts = Arc::clone(&file.counts);
-    (StateStore::on_backend(file, "state", options).unwrap(), counts)
+    let written_bytes = Arc::clone(&file.written_bytes);
+    (StateStore::on_backend(file, "state", options).unwrap(), written_bytes)
 }
 
 /// Returns how much `counter` grows during `work`.
@@ -112,10 +105,10 @@ proptest! {
 
 #[test]
 fn a_run_of_new_keys_fills_its_pages() {
-    let (mut store, counts) = counted(StateOptions::default());
+    let (mut store, written_bytes) = counted(StateOptions::default());
     // Single insertions before this key would leave each page half empty.
     commit(&mut store, &rows([u32::MAX].into_iter(), b"last")).unwrap();
-    let bytes = growth(&counts.written_bytes, || commit(&mut store, &rows(0..4000, &[7; 240])).unwrap());
+    let bytes = growth(&written_bytes, || commit(&mut store, &rows(0..4000, &[7; 240])).unwrap());
     assert!(bytes < 4000 * 350, "{bytes} bytes were written");
 }
 
