@@ -122,8 +122,8 @@ impl Unconfirmed {
 
     /// U7: checks a request, and returns once it is on disk.
     pub(crate) async fn admit(&self, request: Request) -> Result<(), Refusal> {
-        if request.body.operations.len() != 1 || request.body.salt.is_some() || is_nested(&request) {
-            let hint = "sign each operation as a request of its own, in the flat form and without a salt";
+        if request.body.operations.len() != 1 || is_nested(&request) {
+            let hint = "sign each operation as a request of its own, in the flat form";
             let message = "an unconfirmed request cannot have this form";
             return Err(Refusal::Invalid(ApiError::bad_input(message, hint)));
         }

@@ -83,8 +83,7 @@ async fn stored_messages_reach_only_members_survive_restarts_and_are_executed_on
     let [one, two, withdrawn] = operations.map(|operation| ada.sign(&cluster, &operation));
     assert_eq!(hand_over(&cluster, &two).await.error(), (409, "wrong-nonce".into()), "it would leave a gap");
     let clients = Domain::clients(&cluster.committee.committee.cluster_id());
-    let salted = sign_request(&ada.key, &clients, RequestBody { salt: Some([7; 16]), ..(*one.body).clone() });
-    assert_eq!(hand_over(&cluster, &salted).await.error(), (400, "bad-input".into()));
+    let two = sign_request(&ada.key, &clients, RequestBody { salt: Some([7; 16]), ..(*two.body).clone() });
     for request in [&eve.sign(&cluster, &text("attic", "let me in")), &one, &two, &one] {
         assert_eq!(hand_over(&cluster, request).await.json(), json!({"stored": true}));
     }

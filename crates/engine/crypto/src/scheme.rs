@@ -55,11 +55,11 @@ pub trait Sign {
     /// Returns the signer's public key.
     fn public_key(&self) -> PublicKey;
     /// Makes a valid signature on `bytes` that differs for each `salt`, and is always the same for
-    /// the same salt. Only an outbox needs this, to tell its requests from those of another outbox
-    /// with the same key, and to keep strangers from confirming a guess of a private request.
-    ///
-    /// Return `None` only if the signer cannot do this. Its outbox then lacks both protections.
-    fn sign_salted(&self, bytes: &[u8; 65], salt: &[u8]) -> Option<Signature>;
+    /// the same salt. An outbox calls this only for requests that a release before 0.2 stored, which
+    /// it must sign exactly as that release did. A new signer does not need it.
+    fn sign_salted(&self, _bytes: &[u8; 65], _salt: &[u8]) -> Option<Signature> {
+        None
+    }
 }
 
 impl Sign for KeyPair {
@@ -75,9 +75,6 @@ impl Sign for KeyPair {
 }
 
 impl<S: Scheme + ?Sized> Sign for S {
-    fn sign_salted(&self, _: &[u8; 65], _: &[u8]) -> Option<Signature> {
-        None
-    }
     fn sign(&self, bytes: &[u8; 65]) -> Signature {
         Scheme::sign(self, bytes)
     }

@@ -51,8 +51,7 @@ pub fn sign_author<S: Sign + ?Sized>(
 /// Like [`sign_author`], with a signature that differs for each `salt`. Returns `None` if the
 /// signer cannot make such signatures.
 ///
-/// A request's ID covers its authors' signatures. Two requests that are otherwise identical
-/// therefore get different IDs, and the signer may well be the session's own key (R13).
+/// An outbox needs this to resend a request that a release before 0.2 stored (R13).
 pub fn sign_author_salted<S: Sign + ?Sized>(
     signer: &S,
     clients: &Domain,

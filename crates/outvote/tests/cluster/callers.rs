@@ -242,9 +242,6 @@ async fn a_salted_request_runs_once_and_another_salt_cannot_reuse_its_nonce() {
 struct Elsewhere(PublicKey);
 
 impl Sign for Elsewhere {
-    fn sign_salted(&self, _: &[u8; 65], _: &[u8]) -> Option<Signature> {
-        None
-    }
     fn sign(&self, _: &[u8; 65]) -> Signature {
         Signature::default()
     }

@@ -74,9 +74,6 @@ struct Connected {
 struct ExternalSigner(PublicKey);
 
 impl Sign for ExternalSigner {
-    fn sign_salted(&self, _: &[u8; 65], _: &[u8]) -> Option<Signature> {
-        None
-    }
     fn sign(&self, _: &[u8; 65]) -> Signature {
         // Return a dummy signature, which no replica accepts.
         Signature::default()

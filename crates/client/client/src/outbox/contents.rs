@@ -1,6 +1,7 @@
 //! The contents of an outbox and the assignment of nonces to its requests. The test vectors in
 //! `vectors/outbox.json` ensure that an outbox in JavaScript follows the same rules.
 
+use super::entry_id::EntryId;
 use outvote_types::limits::NONCE_WINDOW;
 use serde::{Deserialize, Serialize};
 
@@ -11,21 +12,44 @@ const PROPAGATION_DELAY_S: u64 = 60;
 /// One operation that has no outcome yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct WaitingRequest {
-    /// Identifies the request within this outbox.
-    pub(crate) id: u64,
+    pub(crate) id: EntryId,
     /// `None` until the replicas have reported the session's next nonce, and while the nonce window
     /// is full.
     pub(crate) nonce: Option<u64>,
     /// When the request was stored, in seconds since the Unix epoch.
     pub(crate) since_s: u64,
     /// The secret key of the operation's author. Empty if the session's key is the author.
-    #[serde(default, with = "hexadecimal", skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, with = "hex", skip_serializing_if = "Vec::is_empty")]
     pub(crate) author: Vec<u8>,
-    #[serde(with = "hexadecimal")]
+    #[serde(with = "hex")]
     pub(crate) operation: Vec<u8>,
     /// Whether replicas store the request outside the log. It then never expires.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_handed_over: bool,
+    /// Whether the operation was replaced for a new cluster (H40).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_replaced: bool,
+}
+
+impl WaitingRequest {
+    /// Returns a request of the session's own key, with a new ID and without a nonce.
+    pub(crate) fn new(operation: Vec<u8>, since_s: u64) -> Self {
+        Self {
+            id: EntryId::random(),
+            nonce: None,
+            since_s,
+            author: Vec::new(),
+            operation,
+            is_handed_over: false,
+            is_replaced: false,
+        }
+    }
+
+    /// Returns true if the request may have had another ID in an earlier cluster. The ID covers an
+    /// author's signature, which in turn covers the cluster's ID.
+    pub(crate) fn differs_between_clusters(&self) -> bool {
+        self.is_replaced || !self.author.is_empty() || self.id.signature_salt().is_some()
+    }
 }
 
 /// A session's next nonce, as reported by the replicas.
@@ -37,8 +61,8 @@ pub(crate) struct NonceStatus {
     pub(crate) asked_s: u64,
 }
 
-/// The JSON contents of the outbox file. Released versions read and write this file too, so fields
-/// may be added but never changed or removed.
+/// The JSON contents of the outbox file. The files of every release must open, so fields may be
+/// added but never changed or removed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Contents {
     /// The session's public key in hexadecimal. Older versions omit it.
@@ -57,7 +81,7 @@ pub(crate) struct Contents {
     cluster: String,
     /// The IDs of the waiting requests that may have been sent to an earlier cluster.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) moved: Vec<u64>,
+    pub(crate) moved: Vec<EntryId>,
 }
 
 impl Contents {
@@ -78,7 +102,7 @@ impl Contents {
         self.cluster = cluster;
     }
 
-    pub(crate) fn find(&self, id: u64) -> Option<&WaitingRequest> {
+    pub(crate) fn find(&self, id: EntryId) -> Option<&WaitingRequest> {
         self.waiting.iter().find(|request| request.id == id)
     }
 
@@ -107,7 +131,7 @@ impl Contents {
 
     /// Removes a request that has received its outcome under `nonce`. `is_used_up` specifies
     /// whether the outcome consumed the nonce. Returns true if the request was still in the outbox.
-    pub(crate) fn settle(&mut self, id: u64, nonce: Option<u64>, is_used_up: bool, now_s: u64) -> bool {
+    pub(crate) fn settle(&mut self, id: EntryId, nonce: Option<u64>, is_used_up: bool, now_s: u64) -> bool {
         if let Some(nonce) = nonce.filter(|_| is_used_up) {
             self.used_up_below(nonce.saturating_add(1), now_s);
         }
@@ -160,22 +184,9 @@ impl Contents {
     }
 }
 
-mod hexadecimal {
-    use serde::de::Error;
-    use serde::{Deserialize as _, Deserializer, Serializer};
-
-    pub(super) fn serialize<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&hex::encode(bytes))
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
-        hex::decode(String::deserialize(deserializer)?).map_err(D::Error::custom)
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{Contents, NonceStatus, WaitingRequest};
+    use super::{Contents, EntryId, NonceStatus, WaitingRequest};
     use serde::Deserialize;
 
     const NOW_S: u64 = 1_000;
@@ -205,15 +216,8 @@ mod tests {
 
     fn keep(contents: &mut Contents, standing: &NonceStatus) -> Option<u64> {
         contents.entries += 1;
-        let id = contents.entries;
-        contents.waiting.push(WaitingRequest {
-            id,
-            nonce: None,
-            since_s: NOW_S,
-            author: Vec::new(),
-            operation: vec![1],
-            is_handed_over: false,
-        });
+        let id = EntryId::Number(contents.entries);
+        contents.waiting.push(WaitingRequest { id, ..WaitingRequest::new(vec![1], NOW_S) });
         contents.number(standing);
         contents.find(id).unwrap().nonce
     }
@@ -268,7 +272,7 @@ mod tests {
         let standing = NonceStatus { next: 4, asked_s: NOW_S + 61 };
         for nonce in 4..7 {
             assert_eq!(keep(&mut contents, &standing), Some(nonce));
-            assert!(contents.settle(contents.entries, Some(nonce), true, standing.asked_s));
+            assert!(contents.settle(EntryId::Number(contents.entries), Some(nonce), true, standing.asked_s));
         }
         // The same where none of this could be written.
         assert_eq!(keep(&mut on_disk.with_changes(&on_disk, &contents), &standing), Some(7));

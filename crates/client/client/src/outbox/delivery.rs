@@ -1,8 +1,9 @@
 //! Sends an outbox's stored requests and waits for their outcomes.
 
 use super::contents::{NonceStatus, WaitingRequest};
+use super::entry_id::EntryId;
 use super::signing::Form;
-use super::{Outbox, OutboxError, OutboxEvent, SALTED, StoredRequest, now_s};
+use super::{Outbox, OutboxError, OutboxEvent, StoredRequest, now_s};
 use crate::client::Client;
 use crate::command::Work;
 use crate::error::ClientError;
@@ -57,7 +58,7 @@ impl<'a> Delivery<'a> {
 
     /// Sends the stored requests up to and including `own`, and returns the outcome of `own`. If
     /// `own` is `None`, sends all stored requests.
-    pub(super) async fn run(&self, own: Option<u64>) -> Result<Option<SubmitResult>, OutboxError> {
+    pub(super) async fn run(&self, own: Option<EntryId>) -> Result<Option<SubmitResult>, OutboxError> {
         loop {
             let (next, mut waiting) = self.assign_nonces().await?;
             if own.is_some() {
@@ -208,10 +209,11 @@ impl<'a> Delivery<'a> {
         }
     }
 
-    /// R13: a salted signature covers the cluster's ID, so a request differs after a move. The
-    /// request that used its nonce may be its earlier form, and a new nonce would repeat it.
+    /// R13: if a request differs after a move, the request that used its nonce may be its earlier
+    /// form, and a new nonce would repeat it.
     fn has_changed_in_move(&self, request: &WaitingRequest) -> Result<bool, OutboxError> {
-        Ok(request.id & SALTED != 0 && self.outbox.update(|contents| contents.moved.contains(&request.id))?)
+        Ok(request.differs_between_clusters()
+            && self.outbox.update(|contents| contents.moved.contains(&request.id))?)
     }
 
     /// Sends earlier requests whose callers have stopped waiting, because this request cannot be

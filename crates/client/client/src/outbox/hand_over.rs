@@ -3,40 +3,17 @@
 
 use super::contents::{NonceStatus, WaitingRequest};
 use super::signing::Form;
-use super::{MAX_REQUESTS, Outbox, OutboxError, now_s};
-use crate::error::ClientError;
-use outvote_session::SubmitError;
-use outvote_types::limits::MAX_OPERATION_BYTES;
+use super::{Outbox, OutboxError, now_s};
 use outvote_types::{Digest, Nonce, Request};
 
 impl Outbox {
-    /// Stores an operation that other users will read before it is executed. It never expires, and
-    /// has no salt, so the operation itself must be unique.
+    /// Stores an operation that other users will read before it is executed. It never expires.
     ///
     /// # Errors
     /// See [`Outbox::store`].
     #[doc(hidden)]
     pub fn store_for_hand_over(&self, operation: Vec<u8>) -> Result<(), OutboxError> {
-        if operation.len() > MAX_OPERATION_BYTES {
-            return Err(ClientError::from(SubmitError::TooLarge).into());
-        }
-        let stored = self.update(|contents| {
-            (contents.waiting.len() < MAX_REQUESTS).then(|| {
-                contents.entries = contents.entries.saturating_add(1);
-                let id = getrandom::u64().map_or(contents.entries, |random| random >> 12);
-                let author = Vec::new();
-                let request = WaitingRequest {
-                    id,
-                    nonce: None,
-                    since_s: now_s(),
-                    author,
-                    operation,
-                    is_handed_over: true,
-                };
-                contents.waiting.push(request);
-            })
-        })?;
-        stored.ok_or(OutboxError::Full { limit: MAX_REQUESTS })
+        self.add(WaitingRequest { is_handed_over: true, ..WaitingRequest::new(operation, now_s()) }).map(drop)
     }
 
     /// Returns the operations from `store_for_hand_over` that have no outcome yet.

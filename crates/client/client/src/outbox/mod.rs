@@ -5,6 +5,7 @@
 
 mod contents;
 mod delivery;
+mod entry_id;
 mod error;
 mod file;
 mod hand_over;
@@ -17,6 +18,7 @@ use crate::error::ClientError;
 use crate::submission::SubmitResult;
 use contents::{NonceStatus, WaitingRequest};
 use delivery::Delivery;
+use entry_id::EntryId;
 use file::Unwritten;
 use outvote_crypto::KeyPair;
 use outvote_session::{Outcome, SessionKey, SubmitError};
@@ -30,11 +32,6 @@ use tokio::sync::OnceCell;
 
 /// The maximum number of requests in an outbox.
 const MAX_REQUESTS: usize = 1_000;
-
-/// R13: the bit that marks an ID as the salt of its request. Earlier releases never set it, and the
-/// requests that they stored must be resent as they signed them. A separate field would be lost
-/// whenever such a release rewrites the file.
-const SALTED: u64 = 1 << 52;
 
 /// Returns the substitute to send once an operation has expired, or `None` if the operation never
 /// expires.
@@ -86,7 +83,7 @@ pub struct Outbox {
     nonce_status: OnceCell<NonceStatus>,
     unwritten: Mutex<Option<Unwritten>>,
     /// The IDs of the requests that a call in this process is responsible for.
-    claimed: Mutex<BTreeSet<u64>>,
+    claimed: Mutex<BTreeSet<EntryId>>,
 }
 
 /// A notification that an outbox passes to its `on_event` listener.
@@ -116,7 +113,7 @@ pub enum OutboxEvent<'a> {
 #[derive(Debug)]
 pub struct StoredRequest<'a> {
     outbox: &'a Outbox,
-    id: u64,
+    id: EntryId,
 }
 
 impl Outbox {
@@ -191,7 +188,7 @@ impl Outbox {
     /// Fails if the operation is too long, the outbox is full, or the file cannot be read or
     /// written.
     pub fn store(&self, operation: impl Into<Vec<u8>>) -> Result<StoredRequest<'_>, OutboxError> {
-        self.add(Vec::new(), operation.into())
+        self.add(WaitingRequest::new(operation.into(), now_s()))
     }
 
     /// Like `store`, for an operation that a different key signs as its author. The author's secret
@@ -204,7 +201,10 @@ impl Outbox {
         author: &KeyPair,
         operation: impl Into<Vec<u8>>,
     ) -> Result<StoredRequest<'_>, OutboxError> {
-        self.add(author.seed().to_vec(), operation.into())
+        self.add(WaitingRequest {
+            author: author.seed().to_vec(),
+            ..WaitingRequest::new(operation.into(), now_s())
+        })
     }
 
     /// Delivers all stored requests, except those that other calls in this process are responsible
@@ -248,8 +248,10 @@ impl Outbox {
         self.update(|contents| {
             for request in &mut contents.waiting {
                 if let Some(operation) = replace(&request.operation) {
-                    // R13: only a salted request is expected to differ from its form before a move.
-                    request.id |= SALTED;
+                    if request.id.body_salt().is_none() {
+                        request.id = EntryId::random();
+                    }
+                    request.is_replaced = true;
                     request.operation = operation;
                     request.is_handed_over = false;
                 }
@@ -257,27 +259,20 @@ impl Outbox {
         })
     }
 
-    fn add(&self, author: Vec<u8>, operation: Vec<u8>) -> Result<StoredRequest<'_>, OutboxError> {
-        if operation.len() > MAX_OPERATION_BYTES {
+    fn add(&self, request: WaitingRequest) -> Result<StoredRequest<'_>, OutboxError> {
+        if request.operation.len() > MAX_OPERATION_BYTES {
             return Err(ClientError::from(SubmitError::TooLarge).into());
         }
         let kept = self.update(|contents| {
             if contents.waiting.len() >= MAX_REQUESTS {
                 return None;
             }
+            let id = request.id;
+            // A request for the replicas gets its nonce from their latest report, in `sign_unexecuted`.
+            let nonce_status = self.nonce_status.get().filter(|_| !request.is_handed_over);
             contents.entries = contents.entries.saturating_add(1);
-            // The ID is random, because another process may hold a request that it could not write
-            // to the file. It has 53 bits so that it fits in a JSON number.
-            let id = getrandom::u64().map_or(contents.entries, |random| SALTED | random >> 12);
-            contents.waiting.push(WaitingRequest {
-                id,
-                nonce: None,
-                since_s: now_s(),
-                author,
-                operation,
-                is_handed_over: false,
-            });
-            if let Some(nonce_status) = self.nonce_status.get() {
+            contents.waiting.push(request);
+            if let Some(nonce_status) = nonce_status {
                 contents.number(nonce_status);
             }
             // Claim the request while holding the lock, so that no other task sees it unclaimed.
@@ -288,7 +283,7 @@ impl Outbox {
 
     /// Takes responsibility for a request. Returns `None` if another call in this process has
     /// already claimed it.
-    fn claim(&self, id: u64) -> Option<StoredRequest<'_>> {
+    fn claim(&self, id: EntryId) -> Option<StoredRequest<'_>> {
         let is_free = self.claimed.lock().unwrap_or_else(PoisonError::into_inner).insert(id);
         is_free.then(|| StoredRequest { outbox: self, id })
     }

@@ -1,7 +1,7 @@
 //! Decides in which form a stored request is sent, and signs it.
 
+use super::Outbox;
 use super::contents::WaitingRequest;
-use super::{Outbox, SALTED};
 use outvote_crypto::{KeyPair, Sign, sign_author, sign_author_salted, sign_request};
 use outvote_types::{Blob, BoundedVec, Digest, Domain, Nonce, Operation, Request, RequestBody};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -42,20 +42,20 @@ impl Outbox {
         let payload = Blob::new(request.operation.clone()).unwrap_or_default();
         let mut operation = Operation { author: None, query: false, payload };
         let author = request.author.as_slice().try_into().ok().map(KeyPair::from_seed);
-        let signed = if request.id & SALTED == 0 {
-            author.map(|author| sign_author(&author, &domain, &session, nonce, 0, &operation))
-        } else {
-            // R13: an outbox with another file may hold the same operation under the same nonce.
-            // The salt is in a signature, because every release must sign a stored request alike.
-            let author: &dyn Sign = match &author {
-                Some(author) => author,
-                None => &**signer,
-            };
-            sign_author_salted(author, &domain, &session, nonce, 0, &operation, &request.id.to_le_bytes())
+        let signed = match request.id.signature_salt() {
+            None => author.map(|author| sign_author(&author, &domain, &session, nonce, 0, &operation)),
+            Some(salt) => {
+                let author: &dyn Sign = match &author {
+                    Some(author) => author,
+                    None => &**signer,
+                };
+                sign_author_salted(author, &domain, &session, nonce, 0, &operation, &salt)
+            }
         };
         operation.author = signed.map(Box::new);
-        let body =
-            RequestBody { session, nonce, salt: None, operations: BoundedVec::truncated(vec![operation]) };
+        // R13: an outbox with another file may hold the same operation under the same nonce.
+        let salt = request.id.body_salt();
+        let body = RequestBody { session, nonce, salt, operations: BoundedVec::truncated(vec![operation]) };
         sign_request(&**signer, &domain, body)
     }
 }

@@ -1,0 +1,44 @@
+//! The ID of a stored request, which also decides how the request is salted (R13).
+
+use outvote_types::SALT_BYTES;
+use serde::{Deserialize, Serialize};
+
+/// The bit of a numeric ID that says that the request has a salted author's signature.
+const SALTED_SIGNATURE: u64 = 1 << 52;
+
+/// Identifies a request within its outbox. It is random, because another process may hold a request
+/// that it could not write to the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(crate) enum EntryId {
+    /// The salt in the request's body (M19). Releases before 0.2 cannot parse such an ID, so they
+    /// cannot send the request in another form. They would ignore a separate field.
+    Salt(#[serde(with = "hex")] [u8; SALT_BYTES]),
+    /// A release before 0.2 stored the request, which must be signed as that release signed it.
+    Number(u64),
+}
+
+impl EntryId {
+    #[expect(clippy::expect_used, reason = "TLS and Tokio cannot run without randomness either")]
+    pub(super) fn random() -> Self {
+        let mut salt = [0; SALT_BYTES];
+        getrandom::fill(&mut salt).expect("the operating system provides random bytes");
+        Self::Salt(salt)
+    }
+
+    /// Returns the salt of the request's body.
+    pub(super) fn body_salt(self) -> Option<[u8; SALT_BYTES]> {
+        match self {
+            Self::Salt(salt) => Some(salt),
+            Self::Number(_) => None,
+        }
+    }
+
+    /// Returns the salt of the author's signature, if an earlier release made one.
+    pub(super) fn signature_salt(self) -> Option<[u8; 8]> {
+        match self {
+            Self::Number(id) if id & SALTED_SIGNATURE != 0 => Some(id.to_le_bytes()),
+            _ => None,
+        }
+    }
+}
