@@ -62,6 +62,8 @@ pub struct Client {
     pending: BTreeMap<Nonce, Pending>,
     /// The number of requests that have finished.
     pub done: u64,
+    /// Whether two of every three requests have a salt (M19).
+    pub(crate) is_salting: bool,
 }
 
 impl Client {
@@ -88,6 +90,7 @@ impl Client {
             next_at: 0,
             pending: BTreeMap::new(),
             done: 0,
+            is_salting: false,
         }
     }
 
@@ -133,7 +136,8 @@ impl Client {
         let payload = Blob::new(payload.to_vec()).unwrap_or_default();
         let operation = Operation { author: None, query: false, payload };
         let operations = BoundedVec::truncated(vec![operation]);
-        let body = RequestBody { session: self.key(), nonce: Nonce(nonce), salt: None, operations };
+        let salt = (self.is_salting && !nonce.is_multiple_of(3)).then(|| u128::from(nonce).to_le_bytes());
+        let body = RequestBody { session: self.key(), nonce: Nonce(nonce), salt, operations };
         sign_request(&*self.scheme, &self.clients, body)
     }
 

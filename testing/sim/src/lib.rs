@@ -76,7 +76,7 @@ pub use campaign::{Options, Report, campaign};
 pub use checkers::Violation;
 pub use network::{Kind, RuleEffect};
 pub use outcome::{Mode, Outcome, Run, replay, run, run_plan};
-pub use plan::{FORGETTING_SEEDS, Fault, Network, Plan, Step, Trap};
+pub use plan::{FORGETTING_SEEDS, Fault, Network, Plan, SALTING_SEEDS, Step, Trap};
 pub use shrink::{Reduction, shrink};
 pub use upgrades::UPGRADE_SEEDS;
 pub use world::World;

@@ -14,6 +14,9 @@ use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, Quor
 /// The seeds in which replicas erase their history (C22). Other seeds keep the runs that tests
 /// cite.
 pub const FORGETTING_SEEDS: std::ops::Range<u64> = 1_000_000_000..2_000_000_000;
+/// The seeds in which the scripted clients salt most of their requests (M19).
+pub const SALTING_SEEDS: std::ops::Range<u64> = 4_000_000_000..5_000_000_000;
+
 /// The network conditions.
 #[derive(Clone, Copy, Debug)]
 pub struct Network {

@@ -168,7 +168,8 @@ impl World {
         let scheme = keys::scheme(self.plan.seed, actor, self.plan.real_signatures);
         let window = self.plan.window;
         let think_us = self.plan.think_us;
-        let client = Client::new(scheme, &self.committee, self.quorum, requests, window, think_us);
+        let mut client = Client::new(scheme, &self.committee, self.quorum, requests, window, think_us);
+        client.is_salting = crate::SALTING_SEEDS.contains(&self.plan.seed);
         self.clients.push(client);
         self.client_wakes.push(None);
         let index = self.clients.len() - 1;

@@ -77,6 +77,14 @@ fn a_vote_for_a_block_of_an_earlier_view_is_caught() {
     is_caught_on(Bug::OldBlocksVotedFor, a_campaign_of_replicas_that_trust_each_other);
 }
 
+#[test]
+fn dropping_a_salt_is_caught() {
+    is_caught_on(Bug::SaltDropped, || {
+        let mut world = with(Plan::quiet(outvote_sim::SALTING_SEEDS.start, 4));
+        verdict(&mut world, 3, 60 * SECOND)
+    });
+}
+
 /// The first copy of every VIEWCHANGE is lost.
 fn the_first_view_changes_are_lost() -> Option<String> {
     let mut world = cluster(4);

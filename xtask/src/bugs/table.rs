@@ -154,6 +154,7 @@ pub const ROWS: &[Row] = &[
     scenario("CheckpointSecondForgotten", "a_restart_that_forgets_the_last_checkpoints_second_is_caught"),
     scenario("CheckpointRequestedOnce", "a_checkpoint_request_that_is_not_repeated_is_caught"),
     scenario("IdleClusterNeverForgets", "an_idle_cluster_that_never_forgets_is_caught"),
+    scenario("SaltDropped", "dropping_a_salt_is_caught"),
     campaign("SessionsNotFlushed", 60),
     campaign("OldValueStaysInSum", 60),
     campaign("ExecutedMarkForgotten", 60),

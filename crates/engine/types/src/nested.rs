@@ -13,6 +13,7 @@ use crate::digest::Digest;
 use crate::engine_rules::EngineRules;
 use crate::hashed::Hashed;
 use crate::id::Nonce;
+use crate::injected_bugs::{self, Bug};
 use crate::limits::{MAX_OPERATIONS_PER_BLOCK, MAX_OPERATIONS_PER_REQUEST};
 use crate::merkle::{self, Path};
 use crate::reply::PayloadLeaf;
@@ -77,6 +78,7 @@ pub(crate) fn write_body<W: Write>(body: &Hashed<RequestBody>, writer: &mut W) -
 /// Decodes the output of `write_body`.
 pub(crate) fn read_body<R: Read>(reader: &mut R) -> Result<Hashed<RequestBody>> {
     let BodyHead { session, nonce, salt, count, is_marked } = BodyHead::read(MARK, reader)?;
+    let salt = salt.filter(|_| !injected_bugs::is_on(Bug::SaltDropped));
     let (operations, buffer) = request_buffer::read(count, reader)?;
     let body = RequestBody { session, nonce, salt, operations };
     let id = match buffer.as_ref() {

@@ -53,6 +53,7 @@ bugs! {
     LockLostAtRestart: "D21", "The lock is forgotten at a restart";
     LeaseLostAtRestart: "D7", "The lease is forgotten at a restart";
     PrepareBeyondLease: "D3", "PREPAREs are sent without a lease";
+    SaltDropped: "M19", "A replica forgets a request's salt when it decodes the request";
     SendBeforeDurable: "D1", "Messages are sent before their writes are durable";
     VotesAgainAfterRestart: "D7", "A restarted replica resumes voting instead of abstaining";
     NewViewAfterRestart: "V21", "A NEWVIEW is accepted after a restart in the same view";
