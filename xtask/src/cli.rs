@@ -47,12 +47,12 @@ cargo xtask bugs --only BUG    try one bug
 cargo xtask proof [BUG]        show, step by step, how each bug in testing/proof/epoch.model breaks safety
 cargo xtask torture            run real replicas under every fault that this host can inject:
                                [--mode federated] [--minutes M] [--replicas N] [--only ROW] [--seed S] [--list]
-cargo xtask bench peers        compare Outvote with other systems, and update docs/reference/benchmarks.md:
+cargo xtask bench peers        compare Outvote with other systems, and update docs/performance.md:
                                [--goals] [--systems] [--latency] [--ladder] [--reads] [--all | --only SYSTEM,...]
                                [--results FILE] [--shares PERCENT,...] [--rounds N] [--seconds S] [--warm-up S]
                                [--quick] [--tools DIR] [--output text|json]
 cargo xtask bench growth       measure the effect of cluster size, payload, batch size, clients, history and
-                               catching up, and update docs/reference/benchmarks.md:
+                               catching up, and update docs/performance.md:
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]
 cargo xtask bench history      measure the time of `chat show` and the memory of `chat history` in long rooms:
                                [--messages N] [--port PORT] [--program PATH]

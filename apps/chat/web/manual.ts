@@ -45,6 +45,8 @@ export function renderPage(markdown: string): string {
         return `${text} (<code>${path.startsWith('../') ? path.slice(3) : `docs/${path}`}</code> in the source)`;
       },
       html: () => '',
+      // Charts are not served, and the tables beside them have the same figures.
+      image: () => '',
     },
   });
   return `<!doctype html>

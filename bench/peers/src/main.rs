@@ -171,7 +171,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     }
     if let Some(docs) = arguments.docs.as_deref().filter(|_| may_update_page(arguments)) {
         page::write(&report, docs)?;
-        print_line(&format!("wrote {}", docs.join("reference/benchmarks.md").display()));
+        print_line(&format!("wrote {}", docs.join("performance.md").display()));
     }
     if is_whole {
         // Leftovers are harmless, because they are inside the target directory.

@@ -84,7 +84,7 @@ pub fn section(report: &PeersReport, table: Table) -> String {
     let figures = summaries::format(report, table);
     let images = drawings(report, table)
         .into_iter()
-        .map(|(file, title, _)| format!("![{title}](benchmarks/{file}.svg)\n"));
+        .map(|(file, title, _)| format!("![{title}](performance/{file}.svg)\n"));
     let mut blocks: Vec<String> = match table {
         Table::Goals => {
             vec!["## Ratios to other systems\n".into(), paragraph(RATIOS_INTRODUCTION), figures]
@@ -313,24 +313,27 @@ fn without_references(page: &str) -> String {
     run_of_systems(page).map_or_else(|| page.to_owned(), |run| page.replace(SAME_RUN, run))
 }
 
-/// Writes the sections into `reference/benchmarks.md`, and their charts beside it.
+/// Writes the sections into `performance.md`, and their charts beside it. A table is left out if the
+/// page has no marker for it.
 ///
 /// # Errors
-/// Fails if a file cannot be read or written, or the page lacks the markers.
+/// Fails if a file cannot be read or written, or a section lacks its closing marker.
 pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();
         move |source| PeerError::File { path, source }
     };
-    let path = docs.join("reference/benchmarks.md");
-    let folder = docs.join("reference/benchmarks");
+    let path = docs.join("performance.md");
+    let folder = docs.join("performance");
     let mut page = without_references(&std::fs::read_to_string(&path).map_err(failed(&path))?);
-    for table in &report.plan.tables {
+    let mut tables = report.plan.tables.clone();
+    tables.retain(|table| page.contains(markers(*table).0));
+    for table in &tables {
         page = replace_section(&page, markers(*table), &section(report, *table), &path)?;
     }
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;
     std::fs::write(&path, with_references(&page)).map_err(failed(&path))?;
-    for (file, _, drawing) in report.plan.tables.iter().flat_map(|table| drawings(report, *table)) {
+    for (file, _, drawing) in tables.iter().flat_map(|table| drawings(report, *table)) {
         let path = folder.join(format!("{file}.svg"));
         std::fs::write(&path, drawing).map_err(failed(&path))?;
     }

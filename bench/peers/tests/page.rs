@@ -69,8 +69,7 @@ fn words_of(report: &PeersReport, table: Table) -> String {
 /// Creates a page that has only the markers.
 fn create_page(docs: &Path) {
     let empty: String = TABLES.map(markers).map(|(begin, end)| format!("{begin}\n{end}\n")).concat();
-    std::fs::create_dir(docs.join("reference")).unwrap();
-    std::fs::write(docs.join("reference/benchmarks.md"), empty).unwrap();
+    std::fs::write(docs.join("performance.md"), empty).unwrap();
 }
 
 #[test]
@@ -137,7 +136,7 @@ fn each_factor_of_ten_in_single_client_latency_adds_the_same_length() {
     let docs = tempfile::tempdir().unwrap();
     create_page(docs.path());
     write(&report, docs.path()).unwrap();
-    let path = docs.path().join("reference/benchmarks/peers-one-in-flight.svg");
+    let path = docs.path().join("performance/peers-one-in-flight.svg");
     let chart = std::fs::read_to_string(path).unwrap();
     let bars = chart.lines().filter(|line| line.contains("height=\"16.0\""));
     let lengths: Vec<&str> = bars.filter_map(|bar| bar.split("width=\"").nth(1)?.split('"').next()).collect();
@@ -183,7 +182,7 @@ fn tables_refer_to_the_run_of_the_table_of_systems_until_that_is_measured_again(
     create_page(docs.path());
     let page_after = |report: &PeersReport| {
         write(report, docs.path()).unwrap();
-        std::fs::read_to_string(docs.path().join("reference/benchmarks.md")).unwrap()
+        std::fs::read_to_string(docs.path().join("performance.md")).unwrap()
     };
     let mut report = report();
     let page = page_after(&report);
@@ -241,7 +240,7 @@ fn every_chart_in_the_section_is_written() {
     let docs = tempfile::tempdir().unwrap();
     create_page(docs.path());
     write(&report(), docs.path()).unwrap();
-    let page = std::fs::read_to_string(docs.path().join("reference/benchmarks.md")).unwrap();
+    let page = std::fs::read_to_string(docs.path().join("performance.md")).unwrap();
     let same = "12,000 / 12,000 = 1.00";
     for line in [
         format!("| 40 % of a core each | 1,024 | 16 | {same} | {same} | 700 / 700 |"),
@@ -253,20 +252,28 @@ fn every_chart_in_the_section_is_written() {
     let shown: Vec<&str> = images.filter_map(|line| line.split_once("](")?.1.strip_suffix(')')).collect();
     assert_eq!(shown.len(), 5, "{page}");
     for drawing in shown {
-        assert!(
-            std::fs::read_to_string(docs.path().join("reference").join(drawing)).unwrap().starts_with("<svg"),
-            "{drawing}"
-        );
+        assert!(std::fs::read_to_string(docs.path().join(drawing)).unwrap().starts_with("<svg"), "{drawing}");
     }
 }
 
 #[test]
-fn the_manual_has_the_markers_of_every_table() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/benchmarks.md");
+fn the_manual_has_the_markers_of_its_tables() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/performance.md");
     let page = std::fs::read_to_string(&path).unwrap();
-    for table in TABLES {
+    for table in [Table::Systems, Table::GrowingData, Table::Reads] {
         replace_section(&page, markers(table), "", &path).unwrap();
     }
+}
+
+#[test]
+fn a_table_without_a_marker_is_left_out() {
+    let docs = tempfile::tempdir().unwrap();
+    let path = docs.path().join("performance.md");
+    std::fs::write(&path, format!("{BEGIN}\n{END}\n")).unwrap();
+    write(&report(), docs.path()).unwrap();
+    let page = std::fs::read_to_string(&path).unwrap();
+    assert!(page.contains("| etcd |") && !page.contains("Latency against offered load"), "{page}");
+    assert!(!docs.path().join("performance/peers-latency.svg").exists());
 }
 
 #[test]
@@ -306,7 +313,7 @@ fn run_table(option: &str, rate: u32) -> (Output, String) {
     write_program(folder.path(), rate);
     create_page(folder.path());
     let done = run_in(folder.path(), &[option, "--rounds", "1"]);
-    (done, std::fs::read_to_string(folder.path().join("reference/benchmarks.md")).unwrap())
+    (done, std::fs::read_to_string(folder.path().join("performance.md")).unwrap())
 }
 
 #[test]
@@ -334,7 +341,7 @@ fn growing_data_is_measured_longer_and_with_each_kind_of_key() {
             |call: &&str| call.contains("--seconds 12 ") && call.ends_with(&format!("--keys {keys}"));
         assert_eq!(calls.lines().filter(is_call).count(), 2, "{calls} {done:?}");
     }
-    let page = std::fs::read_to_string(folder.path().join("reference/benchmarks.md")).unwrap();
+    let page = std::fs::read_to_string(folder.path().join("performance.md")).unwrap();
     assert!(page.contains("batched automatically | 12,000 | 12,000 | 12,000 |"), "{page}");
 }
 

@@ -13,9 +13,8 @@ fn a_replica_that_lost_its_disk_catches_up_and_a_history_grows() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
     let begin = "<!-- growth: what stands from here is written by `cargo xtask bench growth` -->";
-    std::fs::create_dir_all(stage.path("docs/reference")).unwrap();
-    std::fs::write(stage.path("docs/reference/benchmarks.md"), format!("{begin}\n<!-- growth: end -->\n"))
-        .unwrap();
+    std::fs::create_dir_all(stage.path("docs")).unwrap();
+    std::fs::write(stage.path("docs/performance.md"), format!("{begin}\n<!-- growth: end -->\n")).unwrap();
     // Use a rate and a duration that any host can sustain.
     let done = stage.run(&[
         "growth",
@@ -51,9 +50,9 @@ fn a_replica_that_lost_its_disk_catches_up_and_a_history_grows() {
     let history = &kept("history")["rows"]["history"][0];
     assert!(history["operations"].as_u64() >= Some(2_000), "{history}");
     assert!(history["restarts_s"][0].as_f64() > Some(0.0), "{history}");
-    let page = std::fs::read_to_string(stage.path("docs/reference/benchmarks.md")).unwrap();
+    let page = std::fs::read_to_string(stage.path("docs/performance.md")).unwrap();
     assert!(page.contains("### A replica that lost its disk"), "{page}");
-    assert!(stage.path("docs/reference/benchmarks/growth-history.svg").is_file());
+    assert!(stage.path("docs/performance/growth-history.svg").is_file());
 }
 
 #[test]

@@ -85,7 +85,7 @@ fn skipped(record: &Record) -> String {
 
 fn pictures(series: ScalingSeries, record: &Record) -> String {
     let drawn = drawings(series, record).into_iter();
-    drawn.map(|(file, title, _)| format!("\n![{title}](benchmarks/{file}.svg)\n")).collect()
+    drawn.map(|(file, title, _)| format!("\n![{title}](performance/{file}.svg)\n")).collect()
 }
 
 /// Formats a paragraph, or nothing if the text is empty.
@@ -227,7 +227,7 @@ fn catch_up_drawing(row: &super::CatchUpRow) -> Drawing {
     ("growth-catch-up".to_owned(), title.to_owned(), curves(title, x, y, &drawn))
 }
 
-/// Writes the section into `reference/benchmarks.md`, and its charts beside it.
+/// Writes the section into `performance.md`, and its charts beside it.
 ///
 /// # Errors
 /// Fails if a file cannot be read or written, or the page lacks the markers.
@@ -236,8 +236,8 @@ pub fn write(records: &Records, docs: &Path) -> Result<(), BenchError> {
         let path = path.to_path_buf();
         move |source| BenchError::File { path, source }
     };
-    let path = docs.join("reference/benchmarks.md");
-    let folder = docs.join("reference/benchmarks");
+    let path = docs.join("performance.md");
+    let folder = docs.join("performance");
     let page = std::fs::read_to_string(&path).map_err(failed(&path))?;
     let page = replace_section(&page, (BEGIN, END), &section(records, &page), &path)?;
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;

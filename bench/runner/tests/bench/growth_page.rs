@@ -91,8 +91,7 @@ fn a_quick_run_never_replaces_a_full_one() {
 #[test]
 fn the_section_is_written_between_its_markers_along_with_its_charts() {
     let docs = tempfile::tempdir().unwrap();
-    std::fs::create_dir(docs.path().join("reference")).unwrap();
-    let page = docs.path().join("reference/benchmarks.md");
+    let page = docs.path().join("performance.md");
     std::fs::write(&page, format!("before\n{BEGIN}\nold\n{END}\nafter\n")).unwrap();
     write(&all(&Plan::full()), docs.path()).unwrap();
     let text = std::fs::read_to_string(&page).unwrap();
@@ -103,7 +102,7 @@ fn the_section_is_written_between_its_markers_along_with_its_charts() {
         .collect();
     assert_eq!(drawings.len(), 10, "{drawings:?}");
     for drawing in drawings {
-        let svg = std::fs::read_to_string(docs.path().join("reference").join(drawing)).unwrap();
+        let svg = std::fs::read_to_string(docs.path().join(drawing)).unwrap();
         assert!(
             svg.starts_with("<svg") && svg.contains("<polyline") && !svg.contains("NaN"),
             "{drawing}: {svg}"
@@ -116,8 +115,7 @@ fn the_section_is_written_between_its_markers_along_with_its_charts() {
 #[test]
 fn a_series_without_a_record_keeps_its_part_of_the_page() {
     let docs = tempfile::tempdir().unwrap();
-    std::fs::create_dir(docs.path().join("reference")).unwrap();
-    let page = docs.path().join("reference/benchmarks.md");
+    let page = docs.path().join("performance.md");
     std::fs::write(&page, format!("{BEGIN}\n{END}\n")).unwrap();
     let mut records = all(&Plan::full());
     write(&records, docs.path()).unwrap();

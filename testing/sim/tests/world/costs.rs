@@ -1,5 +1,5 @@
 //! Checks that a block costs the network delays, messages and signatures that
-//! `docs/reference/benchmarks.md` states. `operation_costs.rs` limits the work per operation.
+//! `docs/performance.md` states. `operation_costs.rs` limits the work per operation.
 
 use crate::common::*;
 use outvote_crypto::{Check, Scheme};

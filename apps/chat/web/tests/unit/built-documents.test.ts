@@ -9,14 +9,13 @@ import { type Documents, DOCUMENTS_PATH } from '../../src/lib/stage/documents.ts
 const DIST = '../dist';
 const read = (path: string) => readFileSync(`../../../${path}`, 'utf8');
 
-test('changed figures in one document change one built file', () => {
+test('changed figures change only the built files that show them', () => {
   const before = manualFiles(read);
   const changedBy = (document: string) => {
     const after = manualFiles((path) => (path === document ? read(path).replace(/\d ms/g, '1$&') : read(path)));
     return Object.keys(after).filter((name) => after[name] !== before[name]);
   };
-  assert.deepEqual(changedBy('docs/reference/benchmarks.md'), [DOCUMENTS_PATH]);
-  assert.deepEqual(changedBy('docs/performance.md'), ['manual/performance.html']);
+  assert.deepEqual(changedBy('docs/performance.md'), [DOCUMENTS_PATH, 'manual/performance.html']);
 });
 
 test('no script contains those figures, or lists a file of the manual with its digest', () => {

@@ -111,7 +111,7 @@ test('the doors show the measured table and the example as they are', () => {
     [...writes, ...latency].map(({ figure, percent }) => `${figure}: ${percent}`),
     ['500: 25', '2,000: 100', '1,000: 50', '2 ms: 100', '0.5 ms: 25', '1 ms: 50'],
   );
-  assert.throws(() => withTable(table.slice(0, -1)), /"etcd" with 3 members in docs\/reference\/benchmarks\.md/);
+  assert.throws(() => withTable(table.slice(0, -1)), /"etcd" with 3 members in docs\/performance\.md/);
   const { program, excerpt } = readDocuments(read);
   assert.ok(program.includes(excerpt) && program.includes('async fn main()') && !program.includes('#[test]'));
 });

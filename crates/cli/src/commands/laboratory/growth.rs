@@ -50,7 +50,7 @@ pub(crate) struct GrowthCommand {
     /// The directory in which results are saved, one file per series.
     #[arg(long, value_name = "FOLDER", default_value = "target/growth")]
     record: PathBuf,
-    /// Updates `reference/benchmarks.md` and its charts in this directory, using all saved results.
+    /// Updates `performance.md` and its charts in this directory, using all saved results.
     #[arg(long, value_name = "FOLDER")]
     write: Option<PathBuf>,
 }

@@ -26,7 +26,7 @@
 //!
 //! Each producer limits how much it adds to a queue, so overload causes backpressure instead of
 //! unbounded memory use. Rate limits reduce the harm that a flooding client can do, but other users
-//! still slow down under some floods. The measurements in `docs/reference/attacks.md` show by how
+//! still slow down under some floods. `outvote attack` measures by how
 //! much.
 
 mod backups;

@@ -42,10 +42,10 @@ function found<T>(value: T | undefined, what: string): T {
 function barsOf(performance: string, heading: string): Bar[] {
   const rows = performance.split('\n').map((row) => row.split('|').map((cell) => cell.trim()));
   const at = rows.findIndex((row) => row[1] === 'system' && row.includes(heading));
-  const column = found(rows[at], `the column "${heading}" of docs/reference/benchmarks.md`).indexOf(heading);
+  const column = found(rows[at], `the column "${heading}" of docs/performance.md`).indexOf(heading);
   const bars = SYSTEMS.map(([name, system, members]) => {
     const row = rows.slice(at).find((cells) => cells[1]?.startsWith(system) === true && cells[2] === members);
-    const what = `"${heading}" of "${system}" with ${members} members in docs/reference/benchmarks.md`;
+    const what = `"${heading}" of "${system}" with ${members} members in docs/performance.md`;
     // Take the first value of a "p50 / p99" cell. Only "ms" is accepted as a unit, because bars in
     // different units would not be comparable.
     const figure = found(/^[\d,.]+( ms)?(?= \/|$)/.exec(row?.[column] ?? '')?.[0], what);
@@ -58,7 +58,7 @@ function barsOf(performance: string, heading: string): Bar[] {
 /** Extracts the figures and code. `read` returns the contents of a file in the repository. */
 export function readDocuments(read: (path: string) => string): Documents {
   const example = read('crates/outvote/examples/notes.rs');
-  const performance = read('docs/reference/benchmarks.md');
+  const performance = read('docs/performance.md');
   const program = found(/^\/\/ Cargo\.toml[^]*?(?=\n#\[test\])/m.exec(example)?.[0], 'the program of notes.rs');
   return {
     program: program.replace(/^#\[rustfmt.*\n/m, ''),
