@@ -84,7 +84,7 @@ fn no_lost_or_misdirected_write_of_a_state_yields_wrong_data() {
 
 /// A misdirected write leaves two blocks that differ from what was written there. A lost write
 /// leaves a valid old block, which can pass for the current one if the file is not checked as a
-/// whole (`docs/adr/storage.md#blocks-of-the-state-file-have-checksums`).
+/// whole (`docs/limitations.md#checksums`).
 // Faults: F-S09
 #[test]
 fn no_misdirected_write_of_a_large_state_yields_wrong_data() {
