@@ -43,8 +43,8 @@ fn gone_on(old: &Demo, from: &Path, saved: &Value, mode: &str, replicas: &str) -
     new
 }
 
-/// Puts the operation of an executed request into the outbox again, and returns its nonce. With the
-/// nonce of an earlier call, this has the effect of losing that request's outcome.
+/// Puts the operation of an executed request into the outbox twice, and returns the first nonce.
+/// With the nonce of an earlier call, this has the effect of losing those requests' outcomes.
 fn queue_again(demo: &Demo, executed: &Value, since_s: u64, nonce: Option<u64>) -> u64 {
     let folder = fs::read_dir(demo.stage.path("demo/client/identities")).unwrap();
     let is_outbox = |path: &PathBuf| path.extension().is_some_and(|end| end == "outbox");
@@ -53,9 +53,11 @@ fn queue_again(demo: &Demo, executed: &Value, since_s: u64, nonce: Option<u64>) 
     let nonce = nonce.or(content["next"].as_u64()).unwrap();
     let operation = &executed["payload"];
     content["next"] = nonce.into();
-    // R13: this bit makes the ID the salt of the request.
-    content["waiting"] =
-        json!([{"id": (1_u64 << 52) + 900, "nonce": nonce, "since_s": since_s, "operation": operation}]);
+    // R13: the first ID is from before 0.2, and salts an author's signature. The second salts the body.
+    content["waiting"] = json!([
+        {"id": (1_u64 << 52) + 900, "nonce": nonce, "since_s": since_s, "operation": operation},
+        {"id": "5a".repeat(16), "nonce": nonce + 1, "since_s": since_s, "operation": operation},
+    ]);
     fs::write(&outbox, content.to_string()).unwrap();
     nonce
 }
@@ -81,13 +83,13 @@ fn a_rotten_disk_costs_one_signature(old: &Demo) {
 /// The first of these messages is from before the chat moved, and `new.json` proves the fifth.
 fn a_message_has_one_number_and_no_advice_that_fails(demo: &Demo, messages: &Value) {
     let verify = ["receipt", "verify", "new.json", "--committee", "demo/committee.toml"];
-    let number = &messages[4]["sequence"];
+    let number = &messages[5]["sequence"];
     let told = demo.stage.run(&verify).out;
     assert_eq!(&demo.stage.json(&verify)["number"], number);
     assert!(told.contains(&format!("valid: block {number} (block ")), "{told}");
     let old = demo.done(&["chat", "show", "lobby", &messages[0]["index"].to_string()]).out;
     assert!(old.contains("before the chat moved") && !old.contains('`'), "{old}");
-    demo.done(&["chat", "show", "lobby", &messages[4]["index"].to_string(), "--receipt", "shown.json"]);
+    demo.done(&["chat", "show", "lobby", &messages[5]["index"].to_string(), "--receipt", "shown.json"]);
 }
 
 #[test]
@@ -102,8 +104,8 @@ fn the_chat_moves_from_four_to_three_to_one_and_back() {
     let executed = demo.stage.json(&verify);
     let nonce = queue_again(&demo, &executed, UNIX_EPOCH.elapsed().unwrap().as_secs(), None);
     demo.all_is_sent();
-    let mut expected = vec!["four".to_string(); 2];
-    until("both copies are posted", PATIENCE, || (history(&demo, "lobby") == expected).then_some(()));
+    let mut expected = vec!["four".to_string(); 3];
+    until("all copies are posted", PATIENCE, || (history(&demo, "lobby") == expected).then_some(()));
     queue_again(&demo, &executed, 1, Some(nonce));
     let before = demo.json(&["chat", "history", "lobby"])["messages"].clone();
 
@@ -125,10 +127,10 @@ fn the_chat_moves_from_four_to_three_to_one_and_back() {
     assert_eq!(after[0], before[0], "who said what, when and where stays");
     let numbers: Vec<u64> =
         after.as_array().unwrap().iter().map(|one| one["sequence"].as_u64().unwrap()).collect();
-    assert!(numbers.is_sorted() && numbers[1] < numbers[2], "blocks are numbered on: {numbers:?}");
+    assert!(numbers.is_sorted() && numbers[2] < numbers[3], "blocks are numbered on: {numbers:?}");
 
     // Receipts belong to the committee that issued them.
-    let last = after[4].clone();
+    let last = after[5].clone();
     let place = [last["sequence"].to_string(), last["position"].to_string()];
     let fetched = demo.run(&["receipt", "get", &place[0], &place[1]]);
     assert!(fetched.code == 0 && fetched.out.contains("outvote-receipt"), "{fetched:?}");

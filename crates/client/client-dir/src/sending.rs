@@ -114,7 +114,7 @@ impl Sender {
     }
 
     /// Saves an operation that other users will read before it is executed, as they can while there
-    /// is no quorum. It never expires and has no salt, so the operation itself must be unique.
+    /// is no quorum. It never expires.
     pub fn store_for_hand_over(&self, operation: Vec<u8>) -> Result<(), Error> {
         Ok(self.outbox.store_for_hand_over(operation)?)
     }

@@ -171,8 +171,8 @@ pub struct StateWriter<'a> {
 
 impl<'a> StateWriter<'a> {
     /// Returns the author's signature on this operation, if it carries one. Store the signature if
-    /// readers must be able to verify for themselves who wrote something. A client also adds one,
-    /// made with the session's key, to some operations whose caller supplied none.
+    /// readers must be able to verify for themselves who wrote something. Clients before 0.2 also
+    /// added one, made with the session's key, to some operations whose caller supplied none.
     #[must_use]
     pub const fn authorship(&self) -> Option<Authorship> {
         self.authorship

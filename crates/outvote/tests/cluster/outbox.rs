@@ -7,8 +7,8 @@ use outvote::client::{Outbox, OutboxError, OutboxEvent};
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Nonce, Operation};
 use outvote::{Answer, Application, Client, Cluster, Context, KeyPair, StateReader, StateWriter};
-use outvote_crypto::sign_request;
-use outvote_types::{BoundedVec, Domain, RequestBody};
+use outvote_crypto::{sign_author_salted, sign_request};
+use outvote_types::{BoundedVec, Digest, Domain, RequestBody};
 use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -126,23 +126,31 @@ async fn two_outboxes_with_one_key_lose_no_request_and_an_older_file_repeats_non
     }
     assert_journal(&clients[0], "aa").await;
 
-    // An earlier release stored and sent this request, without a salt, and then crashed.
-    let restarted = outbox(folders[0].path());
-    let client = links(&cluster).await;
-    restarted.connect(&client).await.unwrap();
+    // Earlier releases stored and sent these requests, and then crashed. The first has no salt, and
+    // the second has its ID as the salt of an author's signature.
     let key = KeyPair::from_seed([7; 32]);
-    let operation = Operation { author: None, query: false, payload: Blob::new(vec![b'b']).unwrap() };
-    let operations = BoundedVec::truncated(vec![operation]);
-    let body = RequestBody { session: key.public_key(), nonce: Nonce(3), salt: None, operations };
+    let session = key.public_key();
     let domain = Domain::clients(&cluster.committee().committee.cluster_id());
-    let request = sign_request(&key, &domain, body);
-    let earlier = clients[1].open(Arc::new(key), None).await.unwrap();
-    settled(&earlier, earlier.start_signed(request).finished().await.unwrap()).await;
-    let waiting = serde_json::json!([{"id": (1u64 << 52) - 1, "nonce": 3, "since_s": 0, "operation": "62"}]);
-    let file = serde_json::json!({"entries": 2, "next": 3, "settled_s": 0, "waiting": waiting});
-    fs::write(folders[0].path().join("outbox"), file.to_string()).unwrap();
-    restarted.submit(&client, "c").await.unwrap();
-    assert_journal(&client, "aabc").await;
+    let earlier = clients[1].open(Arc::new(KeyPair::from_seed([7; 32])), None).await.unwrap();
+    for (id, nonce, journal) in [((1u64 << 52) - 1, 3, "aabc"), ((1 << 52) + 9, 5, "aabcbc")] {
+        let restarted = outbox(folders[0].path());
+        let client = links(&cluster).await;
+        restarted.connect(&client).await.unwrap();
+        let mut operation = Operation { author: None, query: false, payload: Blob::new(vec![b'b']).unwrap() };
+        if id >> 52 == 1 {
+            let author = sign_author_salted(&key, &domain, &session, Nonce(nonce), 0, &operation, &id.to_le_bytes());
+            operation.author = Some(Box::new(author.unwrap()));
+        }
+        let operations = BoundedVec::truncated(vec![operation]);
+        let body = RequestBody { session, nonce: Nonce(nonce), salt: None, operations };
+        let request = sign_request(&key, &domain, body);
+        settled(&earlier, earlier.start_signed(request).finished().await.unwrap()).await;
+        let waiting = serde_json::json!([{"id": id, "nonce": nonce, "since_s": 0, "operation": "62"}]);
+        let file = serde_json::json!({"entries": 2, "next": nonce, "settled_s": 0, "waiting": waiting});
+        fs::write(folders[0].path().join("outbox"), file.to_string()).unwrap();
+        restarted.submit(&client, "c").await.unwrap();
+        assert_journal(&client, journal).await;
+    }
     cluster.stop().await;
 }
 
@@ -214,6 +222,21 @@ async fn an_expired_request_is_not_sent_after_reconnecting_and_an_executed_one_k
     assert!(late.waiting().unwrap().is_empty());
     assert_journal(&client, "b").await;
     cluster.stop().await;
+}
+
+// M19, R13
+#[test]
+fn a_stored_request_has_one_signature_and_keeps_its_own_salt() {
+    let folder = tempfile::tempdir().unwrap();
+    for _ in 0..2 {
+        drop(outbox(folder.path()).store("a").unwrap());
+    }
+    let cluster = Digest::ZERO;
+    let signed = || outbox(folder.path()).sign_unexecuted(&cluster, Nonce(1)).unwrap().unwrap();
+    let requests = signed();
+    assert!(requests.iter().all(|request| request.signatures(&Domain::clients(&cluster)).count() == 1));
+    assert_ne!(requests[0].body.salt.unwrap(), requests[1].body.salt.unwrap());
+    assert_eq!(signed(), requests);
 }
 
 #[test]

@@ -183,6 +183,13 @@ impl ChatSession {
         author: Option<&KeyPair>,
         operation: &ChatOperation,
     ) -> Result<(Sent, RequestId), Error> {
+        // G37: the rules store these operations with their author's signature.
+        let needs_author = matches!(
+            operation,
+            ChatOperation::SetDevices { .. } | ChatOperation::SetEncryptionKey { .. } | ChatOperation::Admit { .. }
+        );
+        let device = (needs_author && author.is_none()).then(|| self.identity()).transpose()?;
+        let author = author.or(device.as_ref().map(|device| &*device.keys));
         let payload = operation.encode();
         let ready = Box::pin(self.wait_until_writable());
         let finished = self.sender()?.submit_by(author, payload.clone(), ready).await.and_then(settled);

@@ -1,8 +1,5 @@
 //! G12: replicas answer non-members as if a private room did not exist. These tests play a history
 //! with and without one room, and compare the two responses to every kind of query.
-//!
-//! The chats here are small. In a chat with 1,000 rooms or more, the cursor `next` of `Rooms` can
-//! be the name of a private room, because a page also ends after that many scanned rooms.
 
 use super::history::{BLOB_BYTES, DIRECT, ENCRYPTED, History, link, user};
 use super::queries::{Page, Target, every_kind, kind, page, signed, vouched};

@@ -139,6 +139,7 @@ impl Contents {
         // Keep the request if it has since been assigned another nonce, because it is being sent
         // again.
         self.waiting.retain(|request| request.id != id || request.nonce != nonce);
+        self.moved.retain(|id| self.waiting.iter().any(|request| request.id == *id));
         self.waiting.len() < before
     }
 
