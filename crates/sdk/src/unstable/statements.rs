@@ -114,6 +114,20 @@ pub fn is_signed(key: PublicKey, bytes: [u8; 65], signature: Signature) -> bool 
     VERIFIER.is_usable_key(&key) && VERIFIER.verify_one(&Check { key, bytes, signature })
 }
 
+/// Returns the result of [`is_signed`] for each key, bytes and signature, in order. It verifies
+/// them in batches, which is faster, above all if the keys repeat.
+#[must_use]
+pub fn are_signed(statements: &[(PublicKey, [u8; 65], Signature)]) -> Vec<bool> {
+    let checks: Vec<Check> =
+        statements.iter().map(|&(key, bytes, signature)| Check { key, bytes, signature }).collect();
+    let verdicts = VERIFIER.verify_all(&checks);
+    checks
+        .iter()
+        .zip(verdicts)
+        .map(|(check, is_valid)| is_valid && VERIFIER.is_usable_key(&check.key))
+        .collect()
+}
+
 /// Signs `approval` with a replica's consensus key, in its committee's signing domain.
 #[must_use]
 pub fn sign_approval<S: Sign + ?Sized>(key: &S, replicas: &Domain, approval: Approval) -> Signed<Approval> {

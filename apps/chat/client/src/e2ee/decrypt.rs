@@ -109,11 +109,14 @@ impl Device {
         room: &str,
         mut entries: Vec<EntryView>,
     ) -> Result<Vec<EntryView>, Error> {
-        let open = |entry: &EntryView| {
-            let message = EncryptedMessage::read(&entry.content)?;
-            message.open(&self.secret(room, &message)?)
-        };
-        let opened: Vec<Option<DecryptedMessage>> = entries.iter().map(open).collect();
+        let messages: Vec<_> = entries
+            .iter()
+            .map(|entry| {
+                let message = EncryptedMessage::read(&entry.content)?;
+                Some((message, self.secret(room, &message)?))
+            })
+            .collect();
+        let opened = EncryptedMessage::open_all(&messages);
         let validity = self.validity(room, &entries, &opened).await?;
         // The index at which encryption began is unsigned, but it cannot be later than the first
         // valid encrypted entry.

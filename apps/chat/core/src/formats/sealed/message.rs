@@ -11,7 +11,7 @@ use crate::formats::FIRST_NOTE;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_sdk::keys::Signature;
-use outvote_sdk::unstable::statements::is_signed;
+use outvote_sdk::unstable::statements::{are_signed, is_signed};
 use outvote_sdk::{Digest, KeyPair, PublicKey};
 use zeroize::Zeroizing;
 
@@ -26,6 +26,9 @@ const RELATED_KIND: u8 = 5;
 const SIGNED_KIND: u8 = 22;
 /// A fixed nonce is safe, because each key encrypts only one message.
 const NONCE: [u8; 12] = [0; 12];
+
+/// A device's key, the bytes that it should have signed, and the signature.
+type Statement = (PublicKey, [u8; 65], Signature);
 
 /// An encrypted message, parsed into its public header and its ciphertext.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -150,6 +153,39 @@ impl<'a> EncryptedMessage<'a> {
     /// another message, or if the message is malformed or was tampered with.
     #[must_use]
     pub fn open(&self, secret: &MessageSecret) -> Option<DecryptedMessage> {
+        let ((device, bytes, signature), content) = self.decrypt_unverified(secret)?;
+        is_signed(device, bytes, signature).then_some(DecryptedMessage { device, content })
+    }
+
+    /// Returns the result of [`Self::open`] for each message and its secret, and `None` for each
+    /// `None`. Verification is most of the work, so all signatures are verified together.
+    #[must_use]
+    pub fn open_all(messages: &[Option<(Self, MessageSecret)>]) -> Vec<Option<DecryptedMessage>> {
+        Self::open_all_with(messages, are_signed)
+    }
+
+    fn open_all_with(
+        messages: &[Option<(Self, MessageSecret)>],
+        mut verify: impl FnMut(&[Statement]) -> Vec<bool>,
+    ) -> Vec<Option<DecryptedMessage>> {
+        let decrypted: Vec<Option<(Statement, Vec<u8>)>> = messages
+            .iter()
+            .map(|pair| pair.as_ref().and_then(|(message, secret)| message.decrypt_unverified(secret)))
+            .collect();
+        let statements: Vec<Statement> =
+            decrypted.iter().flatten().map(|(statement, _)| *statement).collect();
+        let mut verdicts = verify(&statements).into_iter();
+        decrypted
+            .into_iter()
+            .map(|message| {
+                let ((device, ..), content) = message?;
+                verdicts.next()?.then_some(DecryptedMessage { device, content })
+            })
+            .collect()
+    }
+
+    /// Returns the content of a well-formed message, and its unverified signature.
+    fn decrypt_unverified(&self, secret: &MessageSecret) -> Option<(Statement, Vec<u8>)> {
         let (key, tag) = secret.key_and_tag(&self.rotation);
         verify_slices_are_equal(&tag, self.tag).ok()?;
         let plain = decrypt(&key, NONCE, &[self.kind], self.encrypted)?;
@@ -161,9 +197,58 @@ impl<'a> EncryptedMessage<'a> {
             && rest.len() == padded(content.len())
             && padding.iter().all(|byte| *byte == 0)
             && outer_kind(content) == Some(self.kind);
-        let device = PublicKey(*device);
         let bytes = signed_bytes(&self.rotation, self.kind, &self.salt, content);
-        let is_valid = is_well_formed && is_signed(device, bytes, Signature(*signature));
-        is_valid.then(|| DecryptedMessage { device, content: content.to_vec() })
+        is_well_formed.then(|| ((PublicKey(*device), bytes, Signature(*signature)), content.to_vec()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Changes the plain text and encrypts it again, as anybody with the room key can.
+    fn forge(key: &RoomKey, stored: &[u8], change: impl FnOnce(&mut [u8])) -> Vec<u8> {
+        let message = EncryptedMessage::read(stored).unwrap();
+        let (message_key, _) = key.secret_of(&message).key_and_tag(&message.rotation);
+        let mut plain = decrypt(&message_key, NONCE, &[message.kind], message.encrypted).unwrap();
+        change(&mut plain);
+        let mut forged = stored[..stored.len() - message.encrypted.len()].to_vec();
+        forged.extend_from_slice(&encrypt(&message_key, NONCE, &[message.kind], plain));
+        forged
+    }
+
+    // K10
+    #[test]
+    fn a_page_is_verified_in_one_batch_with_the_same_verdicts_as_single_messages() {
+        let key = RoomKey::generate();
+        let device = KeyPair::from_seed([1; 32]);
+        let mut page: Vec<Vec<u8>> =
+            (0..20).map(|number| key.seal(&Digest::ZERO, &device, &[0, number]).unwrap()).collect();
+        page[2] = b"not encrypted".to_vec();
+        *page[5].last_mut().unwrap() ^= 1;
+        // This changes the content, which follows the key, the signature and the length.
+        page[9] = forge(&key, &page[9], |plain| plain[101] ^= 1);
+        // The neutral point is a key for which the neutral point and zero are a valid signature.
+        page[14] = forge(&key, &page[14], |plain| {
+            plain[..96].fill(0);
+            plain[0] = 1;
+            plain[32] = 1;
+        });
+        let messages: Vec<_> = page
+            .iter()
+            .map(|stored| EncryptedMessage::read(stored).map(|message| (message, key.secret_of(&message))))
+            .collect();
+
+        let mut batches = Vec::new();
+        let opened = EncryptedMessage::open_all_with(&messages, |statements| {
+            batches.push(statements.len());
+            are_signed(statements)
+        });
+        assert_eq!(batches, [18]);
+        let refused: Vec<usize> = (0..page.len()).filter(|at| opened[*at].is_none()).collect();
+        assert_eq!(refused, [2, 5, 9, 14]);
+        for (pair, opened) in messages.into_iter().zip(opened) {
+            assert_eq!(pair.and_then(|(message, secret)| message.open(&secret)), opened);
+        }
     }
 }
