@@ -62,6 +62,6 @@ pub use outvote_transport::Connector;
 pub use outvote_transport::overlay::key_address;
 pub use outvote_transport::{MemoryTransport, Transport, VersionMismatch};
 pub use relay::{Relay, RelayError};
-pub use route_messages::send_route_messages;
+pub use route_messages::{RouteConnection, send_route_messages};
 pub use submission::{Submission, SubmitResult};
 pub use watch::{Watch, WatchError};

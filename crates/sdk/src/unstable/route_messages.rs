@@ -26,5 +26,5 @@
 //! ```
 
 #[doc(inline)]
-pub use outvote_client::send_route_messages;
+pub use outvote_client::{RouteConnection, send_route_messages};
 pub use outvote_types::Quorum;

@@ -9,8 +9,8 @@ use outvote_chat_core::{ChatAnswer, ChatQuestion, StoreMessage};
 use outvote_sdk::client::ClientError;
 use outvote_sdk::committee::ReplicaId;
 use outvote_sdk::protocol::{Sequence, encode};
-use outvote_sdk::unstable::route_messages::send_route_messages;
-use outvote_sdk::{Client, Digest, Receipt};
+use outvote_sdk::unstable::route_messages::RouteConnection;
+use outvote_sdk::{Digest, Receipt};
 use serde::Deserialize;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -66,7 +66,7 @@ impl Reader {
         let query =
             ChatQuestion::Entries { room: room.into(), before: index.checked_add(1), after, limit: 1 };
         let message = encode(&StoreMessage::Receipt(self.encode_signed(&query).await?));
-        let wanted = Wanted { client: &self.client, index, block, position, payloads };
+        let wanted = Wanted { reader: self, index, block, position, payloads };
         let end = Instant::now() + RETRY_TIMEOUT;
         while Instant::now() < end {
             if let Some(receipt) = wanted.ask_replicas(&message).await? {
@@ -80,7 +80,7 @@ impl Reader {
 
 /// The message whose receipt is being fetched.
 struct Wanted<'a> {
-    client: &'a Client,
+    reader: &'a Reader,
     index: u64,
     block: Sequence,
     position: u32,
@@ -90,7 +90,7 @@ struct Wanted<'a> {
 impl Wanted<'_> {
     /// Asks one replica after another. Only `f + 1` of them can establish that there is no receipt.
     async fn ask_replicas(&self, message: &[u8]) -> Result<Option<StoredReceipt>, Error> {
-        let committee = &self.client.committee().committee;
+        let committee = &self.reader.client.committee().committee;
         let needed = committee.quorum().map_or(usize::MAX, |sizes| sizes.weak());
         let mut replicas = (0..).map(ReplicaId).take(committee.members.len());
         let mut asking = JoinSet::new();
@@ -98,7 +98,7 @@ impl Wanted<'_> {
         let mut mismatches = 0;
         loop {
             if let Some(replica) = replicas.next() {
-                asking.spawn(ask(self.client.clone(), replica, message.to_vec()));
+                asking.spawn(ask(self.reader.clone(), replica, message.to_vec()));
             }
             let response = match timeout(HEDGE_DELAY, asking.join_next()).await {
                 Ok(None) => return Ok(None),
@@ -125,7 +125,7 @@ impl Wanted<'_> {
     }
 
     fn is_proven_by(&self, receipt: &Receipt) -> bool {
-        receipt.verify(&self.client.committee().committee).is_ok_and(|proven| {
+        receipt.verify(&self.reader.client.committee().committee).is_ok_and(|proven| {
             proven.sequence == self.block
                 && matches!(ChatAnswer::parse(&proven.answer), Ok(ChatAnswer::Posted { index, position, .. })
                     if index == self.index && position == self.position)
@@ -133,8 +133,16 @@ impl Wanted<'_> {
     }
 }
 
-async fn ask(client: Client, replica: ReplicaId, message: Vec<u8>) -> Option<Response> {
-    let responses =
-        timeout(RESPONSE_TIMEOUT, send_route_messages(&client, replica, &[message])).await.ok()??;
-    serde_json::from_slice(responses.first()?).ok()
+/// If the replica has closed a kept connection, this fails, and the next round opens a new one.
+async fn ask(reader: Reader, replica: ReplicaId, message: Vec<u8>) -> Option<Response> {
+    let exchange = async {
+        let mut connection = match reader.receipt_connections.take(replica, Instant::now()) {
+            Some(connection) => connection,
+            None => RouteConnection::open(&reader.client, replica).await?,
+        };
+        let json = connection.call(&message).await?;
+        reader.receipt_connections.put(replica, connection, Instant::now());
+        Some(json)
+    };
+    serde_json::from_slice(&timeout(RESPONSE_TIMEOUT, exchange).await.ok()??).ok()
 }

@@ -34,6 +34,7 @@ mod blobs;
 mod chat_session;
 mod freshness;
 mod frontend;
+mod idle_connections;
 pub(crate) mod mark_sender;
 mod mark_transport;
 mod outage;

@@ -2,6 +2,7 @@
 //! member's signature.
 
 use super::frontend::Frontend;
+use super::idle_connections::IdleConnections;
 use super::profile_cache::Profiles;
 use super::responses::{
     INVITATION_NEEDED, invitation_required, parse_answer, query_unsigned, rules_version, too_busy,
@@ -21,6 +22,7 @@ use outvote_sdk::blobs::BlobId;
 use outvote_sdk::client::untyped::{QueryResponse, Watch};
 use outvote_sdk::protocol::{Domain, Sequence, SequenceOffset, WallTime};
 use outvote_sdk::unstable::directory::{ClientDir, ResponseRecord};
+use outvote_sdk::unstable::route_messages::RouteConnection;
 use outvote_sdk::{Client, Digest, KeyPair, PublicKey};
 use outvote_util::clock::now_us;
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,6 +67,8 @@ pub struct Reader {
     origin: SequenceOffset,
     dir: ClientDir,
     pub(super) responses: Arc<ResponseRecord>,
+    /// The connections over which the latest receipts were fetched.
+    pub(crate) receipt_connections: Arc<IdleConnections<RouteConnection>>,
 }
 
 impl Reader {
@@ -91,6 +95,7 @@ impl Reader {
             origin: dir.origin(),
             dir: dir.clone(),
             responses: Arc::new(ResponseRecord::new(dir, cluster)),
+            receipt_connections: Arc::new(IdleConnections::new()),
         }
     }
 
