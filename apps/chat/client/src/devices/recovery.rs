@@ -5,7 +5,6 @@ use super::state::{DeviceState, catch_up, device_tampering, is_listed, next_list
 use crate::e2ee::Device;
 use crate::error::{Error, Remedy};
 use crate::session::ChatSession;
-use crate::store::Hex;
 use outvote_chat_core::devices::{
     Chain, CodeOwner, DeviceEntry, DeviceRecord, DeviceRefusal, MAX_DEVICES, RecoveryCode,
 };
@@ -20,7 +19,7 @@ impl DeviceState {
     ) -> Result<(), Error> {
         let me = session.sender()?.key();
         // The list may be committed after this process has ended. Maintenance then shares the keys.
-        session.require_keyring()?.update(|data| data.unshared_code = Hex::of(&code.keys().public_key()))?;
+        session.require_keyring()?.update(|data| data.begin_sharing(code.keys().public_key()))?;
         let is_kept = |key: &PublicKey, record: &DeviceRecord| is_listed(key, record) && !record.is_code;
         let next =
             |chain: &Chain| next_list(chain, me, is_kept, Vec::new(), vec![code.listed(&chain.person())]);

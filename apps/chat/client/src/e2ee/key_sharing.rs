@@ -5,7 +5,6 @@ use super::many_rooms::RoomStep;
 use super::rotations::stale_response;
 use crate::error::Error;
 use crate::session::{ChatSession, unexpected_response};
-use crate::store::Hex;
 use outvote_chat_core::sealed::{
     DecryptionKey, EncryptionStatus, KeyHistory, KeyRequest, MAX_SHARED_KEYS, RoomKey, RosterEntry, share,
 };
@@ -14,9 +13,13 @@ use outvote_sdk::protocol::{Blob, encode};
 use outvote_sdk::{Digest, PublicKey};
 use outvote_util::clock::now_us;
 use std::ops::RangeInclusive;
+use std::time::{Duration, Instant};
 
 const SECOND_US: u64 = 1_000_000;
 pub(crate) const DAY_US: u64 = 24 * 3600 * SECOND_US;
+/// How often the progress of sharing with a recovery code is saved. Maintenance has only seconds
+/// for that work, and saving after each room would rewrite the keyring each time.
+const SAVE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The devices that get room keys, and the keys that they get.
 #[derive(Clone, Copy)]
@@ -168,18 +171,25 @@ impl Device {
         let _ = self.write_pins(session, &self.sync_rooms().await?).await;
         let mut statuses = self.sync_rooms().await?;
         statuses.sort_by_key(|status| status.room != notebook);
+        let mut shared = self.keyring.read(|data| data.rooms_shared_with(device));
+        statuses.retain(|status| !shared.as_ref().is_some_and(|rooms| rooms.contains(&*status.room)));
+        let mut saved = Instant::now();
         for status in statuses {
             match self.share(session, &status.room, Recipients::Device { person, device }).await {
                 Err(error) if !error.is_rejection() => return Err(error),
                 _ => {}
             }
+            let Some(rooms) = &mut shared else { continue };
+            rooms.insert(status.room);
+            if saved.elapsed() >= SAVE_INTERVAL {
+                self.keyring.update(|data| data.record_shared(device, rooms))?;
+                saved = Instant::now();
+            }
         }
         // The new device has none of the notebook's notes either, so send them all again.
         self.keyring.update(|data| {
             data.synced_notes.clear();
-            if data.unshared_code.read() == Some(device) {
-                data.unshared_code = Hex::default();
-            }
+            data.end_sharing(device);
         })
     }
 

@@ -186,7 +186,9 @@ impl ChatSession {
         // G37: the rules store these operations with their author's signature.
         let needs_author = matches!(
             operation,
-            ChatOperation::SetDevices { .. } | ChatOperation::SetEncryptionKey { .. } | ChatOperation::Admit { .. }
+            ChatOperation::SetDevices { .. }
+                | ChatOperation::SetEncryptionKey { .. }
+                | ChatOperation::Admit { .. }
         );
         let device = (needs_author && author.is_none()).then(|| self.identity()).transpose()?;
         let author = author.or(device.as_ref().map(|device| &*device.keys));

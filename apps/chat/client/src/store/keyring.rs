@@ -57,6 +57,9 @@ pub(crate) struct KeyringData {
     pub(crate) removals: Removals,
     /// The key of a recovery code that this device has created, until it has got the room keys.
     pub(crate) unshared_code: Hex,
+    /// The rooms whose keys that code has got so far.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) rooms_of_unshared_code: BTreeSet<String>,
     /// True once the user has been asked whether to create a recovery code.
     pub(crate) was_asked_for_code: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]

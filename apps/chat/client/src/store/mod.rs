@@ -1,6 +1,7 @@
 //! The files in which a device keeps its keys, its send queue and its preferences.
 
 mod carry_over;
+mod code_progress;
 mod cursor;
 pub(crate) mod file_names;
 mod import_session;
