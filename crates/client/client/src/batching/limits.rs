@@ -11,11 +11,11 @@ const MAX_COMMANDS: usize = 256;
 pub(super) const MAX_BYTES: usize = 256 << 10;
 /// From this number of batches in flight, the session counts as heavily loaded. Throughput is then
 /// limited by CPU time, so fewer and larger batches are faster.
-const HEAVY_LOAD_BATCHES: usize = 16;
+const HEAVY_LOAD_BATCHES: usize = 4;
 /// Under heavy load, a batch must add at least one command for this many in flight. Callers that
 /// received their results together issue their next commands one by one, and would otherwise use up
-/// the session's window with tiny batches. Only this small share of the commands is ever held back.
-const IN_FLIGHT_PER_NEW_COMMAND: usize = 8;
+/// the session's window with tiny batches. At most this share of the commands is ever held back.
+const IN_FLIGHT_PER_NEW_COMMAND: usize = 4;
 /// The expected size of a batch's results stays below half of the limit for one request (E12).
 const RESULT_BYTES_PER_BATCH: usize = MAX_ANSWER_BYTES / 2;
 /// The expected size of all results in flight stays well below the limit for one block (E12).
