@@ -313,8 +313,8 @@ fn without_references(page: &str) -> String {
     run_of_systems(page).map_or_else(|| page.to_owned(), |run| page.replace(SAME_RUN, run))
 }
 
-/// Writes the sections into `performance.md`, and their charts beside it. A table is left out if the
-/// page has no marker for it.
+/// Writes the sections into `performance.md`, and their charts beside it. A table is left out if
+/// the page has no marker for it.
 ///
 /// # Errors
 /// Fails if a file cannot be read or written, or a section lacks its closing marker.

@@ -55,8 +55,8 @@ pub trait Sign {
     /// Returns the signer's public key.
     fn public_key(&self) -> PublicKey;
     /// Makes a valid signature on `bytes` that differs for each `salt`, and is always the same for
-    /// the same salt. An outbox calls this only for requests that a release before 0.2 stored, which
-    /// it must sign exactly as that release did. A new signer does not need it.
+    /// the same salt. An outbox calls this only for requests that a release before 0.2 stored,
+    /// which it must sign exactly as that release did. A new signer does not need it.
     fn sign_salted(&self, _bytes: &[u8; 65], _salt: &[u8]) -> Option<Signature> {
         None
     }

@@ -138,7 +138,8 @@ async fn two_outboxes_with_one_key_lose_no_request_and_an_older_file_repeats_non
         restarted.connect(&client).await.unwrap();
         let mut operation = Operation { author: None, query: false, payload: Blob::new(vec![b'b']).unwrap() };
         if id >> 52 == 1 {
-            let author = sign_author_salted(&key, &domain, &session, Nonce(nonce), 0, &operation, &id.to_le_bytes());
+            let author =
+                sign_author_salted(&key, &domain, &session, Nonce(nonce), 0, &operation, &id.to_le_bytes());
             operation.author = Some(Box::new(author.unwrap()));
         }
         let operations = BoundedVec::truncated(vec![operation]);

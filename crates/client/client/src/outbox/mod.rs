@@ -268,7 +268,7 @@ impl Outbox {
                 return None;
             }
             let id = request.id;
-            // A request for the replicas gets its nonce from their latest report, in `sign_unexecuted`.
+            // A handed-over request gets its nonce from a fresh report, in `sign_unexecuted`.
             let nonce_status = self.nonce_status.get().filter(|_| !request.is_handed_over);
             contents.entries = contents.entries.saturating_add(1);
             contents.waiting.push(request);
