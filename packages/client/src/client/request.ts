@@ -1,6 +1,6 @@
 /** Builds signed requests with one operation. This mirrors `crates/engine/types/src/request.rs`. */
 
-import { Writer } from '../encoding/borsh.ts';
+import { type Reader, Writer } from '../encoding/borsh.ts';
 import { concat } from '../encoding/bytes.ts';
 import { digest } from '../verify/digest.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
@@ -30,6 +30,19 @@ export function requestBody(
   const head = new Writer().fixed(session, 32).u64(nonce);
   const counted = salt === null ? head.u32(1) : head.u32(SALT_MARK | 1).fixed(salt, SALT_BYTES);
   return counted.option(author, signed).bool(false).blob(payload).bytes();
+}
+
+/** The part of a request's body that precedes its operations. */
+export type RequestHead = { session: Uint8Array; nonce: bigint; count: number; salt: Uint8Array | null };
+
+/** Decodes the start of a request. Any mark other than the salt's (M15) remains in `count`. */
+export function readRequestHead(reader: Reader): RequestHead {
+  const session = reader.fixed(32);
+  const nonce = reader.u64();
+  const marked = reader.u32();
+  return (marked & SALT_MARK) === 0
+    ? { session, nonce, count: marked, salt: null }
+    : { session, nonce, count: marked - SALT_MARK, salt: reader.fixed(SALT_BYTES) };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Verifies committees, receipts and signatures without a connection. */
 
-export { authorBytes } from '../client/request.ts';
+export { authorBytes, readRequestHead } from '../client/request.ts';
 export { committeeIn, NO_REPLICA_ID, placeIn, verifyCommitteeChain } from '../committee/current-committee.ts';
 export { attestedIn, keysOf } from '../verify/attestation.ts';
 export { headerId, readHeader } from '../verify/bodies.ts';

@@ -38,6 +38,19 @@ test('only the author’s device can write or withdraw an unconfirmed message', 
   assert.notEqual((await read(await signed(withdrawal, eve))).withdrawalId, (await read(hex)).withdrawalId);
 });
 
+// U7, M19
+test('a salted request is read like any other, and its signature covers the salt', async () => {
+  const salt = new Uint8Array(16).fill(0xab);
+  const hex = toHex((await signRequest(ada, clientDomain, 7n, encodeOperation(POST), null, salt)).bytes);
+  assert.deepEqual(await read(hex), await read(await signed(POST)));
+  assert.equal(await read(hex.replace(toHex(salt), 'cd'.repeat(16))), 'forged');
+  const withCount = (count: string) => hex.replace(`01000040${toHex(salt)}`, count + toHex(salt));
+  assert.equal(await read(withCount('01000000')), null, 'the salt is not announced');
+  assert.equal(await read(withCount('02000040')), null, 'there are two operations');
+  assert.equal(await read(withCount('010000c0')), null, 'the request is nested');
+  assert.equal(await read(hex.replace(toHex(salt), '')), null, 'the salt is missing');
+});
+
 /**
  * Replica 0 is honest and has executed this block. Replica 1 claims block 0, and so decides the
  * mark.

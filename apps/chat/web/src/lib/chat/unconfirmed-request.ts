@@ -2,7 +2,7 @@
 
 import type { Origin, Replicas } from 'outvote-client/core';
 import { BorshError, field, fromHex, listIn, Reader, textIn, toHex } from 'outvote-client/encoding';
-import { digest, isUsableKey, isValid, Kind, signingBytes } from 'outvote-client/verify';
+import { digest, isUsableKey, isValid, Kind, readRequestHead, signingBytes } from 'outvote-client/verify';
 import { decoded, decodeWritten, NUMBERS } from './operations.ts';
 import { withdrawalIndex } from './withdrawal.ts';
 
@@ -34,9 +34,7 @@ export async function fetchUnconfirmed(replicas: Replicas, origin: Origin, ownRo
 function readBody(body: Uint8Array) {
   try {
     const reader = new Reader(body);
-    const session = reader.fixed(32);
-    const nonce = reader.u64();
-    const count = reader.u32();
+    const { session, nonce, count } = readRequestHead(reader);
     const hasAuthor = reader.u8();
     const isQuery = reader.u8();
     const payload = reader.blob(MAX_BYTES);
