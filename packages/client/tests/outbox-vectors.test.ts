@@ -20,7 +20,10 @@ for (const { name, next, steps } of cases) {
     await outbox.advance(next);
     for (const step of steps) {
       for (const nonce of step.keep ?? []) {
-        assert.equal(await outbox.reserve(0, Uint8Array.of(1)), nonce);
+        assert.equal(await outbox.peekNonce(0), nonce);
+        if (nonce !== null) {
+          assert.ok(await outbox.storeSigned([{ nonce, reservedAtMs: 0, bytes: null, digest: null, payload: Uint8Array.of(1) }]));
+        }
       }
       if (step.executed !== undefined) {
         await outbox.advance(step.executed + 1);

@@ -1,6 +1,6 @@
 /** Builds signed requests with one operation. This mirrors `crates/engine/types/src/request.rs`. */
 
-import { type Reader, Writer } from '../encoding/borsh.ts';
+import { Reader, Writer } from '../encoding/borsh.ts';
 import { concat } from '../encoding/bytes.ts';
 import { digest } from '../verify/digest.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
@@ -44,6 +44,9 @@ export function readRequestHead(reader: Reader): RequestHead {
     ? { session, nonce, count: marked, salt: null }
     : { session, nonce, count: marked - SALT_MARK, salt: reader.fixed(SALT_BYTES) };
 }
+
+/** Returns the salt of an encoded request, if it has one. */
+export const saltIn = (request: Uint8Array): Uint8Array | null => readRequestHead(new Reader(request)).salt;
 
 /**
  * M10: returns the bytes that an operation's author signs. They include the session, nonce and

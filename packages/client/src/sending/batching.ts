@@ -1,7 +1,7 @@
 /** The part of a queue's policy that sends several commands together. */
 
-import { randomSalt, type Signer } from '../client/request.ts';
-import { freeNonce, type Outbox, type QueuedMessage, type QueuedMessages } from './outbox.ts';
+import type { Signer } from '../client/request.ts';
+import { entryOf, freeNonce, type Outbox, type QueuedMessage, type QueuedMessages } from './outbox.ts';
 import type { Post } from './queue.ts';
 
 type BatchingOptions = {
@@ -23,7 +23,6 @@ export type Batching = {
 };
 
 export const batching = ({ batchSize, currentNonce, author }: BatchingOptions): Batching => ({
-  // A salt is random, so the outbox must hold the finished requests.
   async signBatch(queued, now, outbox, post) {
     const letters = queued.slice(0, batchSize);
     const next = Math.max(now.next, (await currentNonce?.(letters.length)) ?? 0);
@@ -36,10 +35,9 @@ export const batching = ({ batchSize, currentNonce, author }: BatchingOptions): 
       await post.takeUp(0, Infinity);
       return false;
     }
-    const signing = letters.map(async (letter, at) => {
-      const nonce = first + at;
-      return { ...(await post.sign(nonce, letter.payload, author, randomSalt())), nonce, reservedAtMs, letter };
-    });
+    const signing = letters.map(async (letter, at) =>
+      entryOf(await post.sign(first + at, letter.payload, author), reservedAtMs, letter),
+    );
     await outbox.storeSigned(await Promise.all(signing));
     return true;
   },

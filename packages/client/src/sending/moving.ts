@@ -1,10 +1,14 @@
 /** Prepares the stored commands for a move to another cluster. */
 
-import { toHex } from '../encoding/bytes.ts';
+import { saltIn } from '../client/request.ts';
+import { areEqual, toHex } from '../encoding/bytes.ts';
 import { type Table, transact, type Wait } from '../storage/database.ts';
 import { type OutboxEntry, QUEUES, type QueuedMessage, unsentLetter } from './outbox.ts';
 
 type Row<T> = { key: [string, number]; device: string; value: T };
+
+/** The fields of an entry whose stored request no longer matches its nonce or its payload. */
+const UNSIGNED = { bytes: null, digest: null, salt: null };
 
 /** Returns the rows of a cluster's sessions, or those of the queues, in ascending order. */
 async function rowsOf<T>(prefix: string, outbox: Table, wait: Wait): Promise<Row<T>[]> {
@@ -29,11 +33,13 @@ export function collectOutbox(previousCluster: string, cluster: string): Promise
       outbox.delete(key);
       if (next === undefined) {
         // No sender has started here, so the nonce still shows whether the request was executed.
-        outbox.put(value, [session, value.nonce]);
+        // If the move is interrupted, a sender must sign the same request for this cluster (E4).
+        const salt = value.bytes === null ? (value.salt ?? null) : saltIn(value.bytes);
+        outbox.put({ ...value, ...UNSIGNED, salt } satisfies OutboxEntry, [session, value.nonce]);
       } else if (value.nonce >= ((await nextOf(key[0])) ?? next)) {
         const last = (await rowsOf<OutboxEntry>(cluster, outbox, wait)).findLast((row) => row.device === device);
         const nonce = Math.max(next, (last?.value.nonce ?? 0) + 1);
-        outbox.put({ ...value, nonce, bytes: null, digest: null } satisfies OutboxEntry, [session, nonce]);
+        outbox.put({ ...value, ...UNSIGNED, nonce } satisfies OutboxEntry, [session, nonce]);
       } else if (value.isOrphan === true) {
         const unsent = unsentLetter(value);
         outbox.put(unsent, [`${QUEUES}/${device}`, unsent.id]);
@@ -75,7 +81,9 @@ export function rewriteOutbox(
       const { letter } = value;
       const command = letter?.payload ?? value.payload;
       const payload = command && rewrite(command);
-      replace(key, payload && (letter ? { ...value, letter: { ...letter, payload } } : { ...value, payload }));
+      if (command === null || payload === null || !areEqual(payload, command)) {
+        replace(key, payload && (letter ? { ...value, letter: { ...letter, payload } } : { ...value, ...UNSIGNED, payload }));
+      }
     }
     // All clusters share the key's queue, and another tab may already be writing to the next one.
     if ((await wait(store('sessions').count(`${to}/${device}`))) === 0) {

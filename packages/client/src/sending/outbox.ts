@@ -1,9 +1,12 @@
 /**
- * Stores the session's nonces and unconfirmed requests. Each payload is stored with its nonce,
- * which makes a retry idempotent.
+ * Stores the session's nonces and unconfirmed requests. A nonce is taken only together with its
+ * finished request, so every tab retries the same bytes (M19). Storing only the salt would not do,
+ * because a tab of an earlier release would ignore it, and sign a second request with that nonce.
  */
 
 import { batched } from '../browser/coalesced.ts';
+import type { SignedRequest } from '../client/request.ts';
+import { areEqual } from '../encoding/bytes.ts';
 import { numberedKeys, type Table, transact, type Wait } from '../storage/database.ts';
 
 /**
@@ -36,14 +39,13 @@ export type QueuedMessage = {
 export type OutboxEntry = {
   nonce: number;
   reservedAtMs: number;
-  /**
-   * The signed request. It is stored only if a second key also signed it, so that it cannot be
-   * recreated.
-   */
+  /** The signed request. If it is missing, as in earlier releases, each tab signs `payload`. */
   bytes: Uint8Array | null;
   digest: Uint8Array | null;
-  /** The encoded operation. It is stored before signing, unless a second key must also sign it. */
+  /** The encoded operation. It is missing only in an earlier release's reservation. */
   payload: Uint8Array | null;
+  /** The salt to sign with, if `bytes` were removed because they were for another cluster. */
+  salt?: Uint8Array | null;
   letter?: QueuedMessage | undefined;
   /** Set once a gateway has stored the request, or once a substitute may have been sent for it. */
   stage?: 'handed-over' | 'replaced' | undefined;
@@ -72,6 +74,11 @@ export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: 
     }
   }
   return null;
+}
+
+/** Returns the entry that stores a finished request. */
+export function entryOf({ nonce, bytes, digest, payload }: SignedRequest, nowMs: number, letter?: QueuedMessage): OutboxEntry {
+  return { nonce: Number(nonce), reservedAtMs: nowMs, bytes, digest, payload, letter };
 }
 
 /**
@@ -171,30 +178,26 @@ export class Outbox {
   }
 
   /**
-   * Assigns a nonce to a letter's payload, or returns `null` if it is not the letter's turn. Only
-   * one tab can succeed. Throws if no nonce is free.
+   * Replaces a letter with its request. Returns false if it is not the letter's turn, or if the
+   * request's nonce is no longer the next free one. Only one tab can succeed.
    */
   claim(
     letter: QueuedMessage,
-    payload: Uint8Array,
+    request: SignedRequest,
     nowMs: number,
     sharesFate?: (earlier: Uint8Array) => boolean,
-  ): Promise<number | null> {
+  ): Promise<boolean> {
     return this.#withQueue((now, outbox) => {
       const first = now.waiting.find(({ room, refusal }) => room === letter.room && refusal === undefined);
       // A letter in flight may return to the queue, so the next one must wait or return with it.
       const isFree = inFlight(now, letter.room).every((one) => mayFollow(letter, one, now) && sharesFate?.(one.payload));
-      if (first?.id !== letter.id || !isFree) {
-        return null;
+      const entry = entryOf(request, nowMs, letter);
+      if (first?.id !== letter.id || !isFree || freeNonce(now.next, now.entries, nowMs) !== entry.nonce) {
+        return false;
       }
-      const nonce = freeNonce(now.next, now.entries, nowMs);
-      if (nonce === null) {
-        throw new Error('too many of your messages are waiting to be sent. Try again later');
-      }
-      const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload, letter };
-      outbox.put(entry, [this.#session, nonce]);
+      outbox.put(entry, [this.#session, entry.nonce]);
       outbox.delete([this.#queueKey, letter.id]);
-      return nonce;
+      return true;
     });
   }
 
@@ -275,12 +278,33 @@ export class Outbox {
 
   /**
    * Starts this session at nonce `stated` if it is new, and moves over the requests that the
-   * previous cluster never executed. Because this is one transaction, each request gets exactly one
-   * new nonce and is always in one of the two sessions, even if several tabs race. Any tab can sign
-   * the requests later. Returns false if nonces ran out, in which case the remaining requests stay
-   * in `before`. A request that neither moves nor was executed becomes a failed letter.
+   * previous cluster never executed. Returns false if nonces ran out, in which case the remaining
+   * requests stay in `before`. A request that neither moves nor was executed becomes a failed
+   * letter.
    */
-  async takeOver(before: Outbox, stated: number, nowMs: number): Promise<boolean> {
+  async takeOver(
+    before: Outbox,
+    stated: number,
+    sign: (nonce: number, payload: Uint8Array) => Promise<SignedRequest>,
+  ): Promise<boolean> {
+    let rest = await this.#moveFrom(before, stated, null);
+    while (rest !== null && rest.nonce !== null) {
+      rest = await this.#moveFrom(before, stated, await sign(rest.nonce, rest.payload));
+    }
+    return rest === null;
+  }
+
+  /**
+   * Moves requests in order, up to the first that needs a new signature other than `signed`, and
+   * returns what to sign for it. A transaction cannot wait for a signature. Each request moves
+   * within one transaction, so it is always in exactly one of the two sessions, even if tabs race.
+   */
+  #moveFrom(
+    before: Outbox,
+    stated: number,
+    signed: SignedRequest | null,
+  ): Promise<{ nonce: number | null; payload: Uint8Array } | null> {
+    const nowMs = Date.now();
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const known = await wait<number | undefined>(store('sessions').get(this.#session));
       const next = known ?? stated;
@@ -305,10 +329,10 @@ export class Outbox {
           store('outbox').put(letter, [this.#queueKey, letter.id]);
         } else if (old >= first) {
           const nonce = freeNonce(next, entries, nowMs);
-          if (nonce === null) {
-            return false;
+          if (signed === null || Number(signed.nonce) !== nonce || !areEqual(signed.payload, payload)) {
+            return { nonce, payload };
           }
-          const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload };
+          const entry = entryOf(signed, nowMs);
           entries.push(entry);
           await wait(store('outbox').put(entry, [this.#session, nonce]));
         } else if (isOrphan === true || old < failedBelow) {
@@ -317,22 +341,7 @@ export class Outbox {
         }
         await wait(store('outbox').delete([before.#session, old]));
       }
-      return true;
-    });
-  }
-
-  /**
-   * Reserves a nonce and stores its payload, so that another tab can sign the request if this one
-   * closes.
-   */
-  reserve(nowMs: number, payload: Uint8Array): Promise<number | null> {
-    return this.#withQueue(({ next, entries }, outbox) => {
-      const nonce = freeNonce(next, entries, nowMs);
-      if (nonce !== null) {
-        const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload };
-        outbox.put(entry, [this.#session, nonce]);
-      }
-      return nonce;
+      return null;
     });
   }
 

@@ -5,7 +5,7 @@
  */
 
 import { coalesced } from '../browser/coalesced.ts';
-import type { SignedRequest, Signer } from '../client/request.ts';
+import { saltIn, type SignedRequest, type Signer } from '../client/request.ts';
 import { NO_RESPONSE, type Outcome } from '../client/submit.ts';
 import type { Delivery } from './delivery.ts';
 import type { Preparing, SenderOptions } from './options.ts';
@@ -33,7 +33,8 @@ export type Post<S> = {
   adopt(letter: QueuedMessage): Delivery<S>;
   takeUp(from: number, below: number): Promise<void>;
   finish(sending: Delivery<S>, state: SubmissionState): void;
-  sign(nonce: number, payload: Uint8Array, author?: Signer | null, salt?: Uint8Array): Promise<SignedRequest>;
+  /** Signs with a new random salt, unless `salt` is given. */
+  sign(nonce: number, payload: Uint8Array, author?: Signer | null, salt?: Uint8Array | null): Promise<SignedRequest>;
 };
 
 export class SendQueue<S extends Submission> {
@@ -155,7 +156,8 @@ export class SendQueue<S extends Submission> {
     if (next === null || !(await this.#outbox.markReplaced(Number(request.nonce), next))) {
       return next === null ? NO_RESPONSE : attempt(request);
     }
-    const outcome = await attempt(await this.#post.sign(Number(request.nonce), substitute));
+    // The substitute is not stored. With the letter's salt, every tab signs the same one.
+    const outcome = await attempt(await this.#post.sign(Number(request.nonce), substitute, null, saltIn(request.bytes)));
     if (outcome.kind !== 'rejected') {
       return outcome;
     }
@@ -241,7 +243,11 @@ export class SendQueue<S extends Submission> {
       if (!sent.every(({ payload }) => sharesFate(payload))) {
         return false;
       }
-      await this.#outbox.claim(letter, prepared, Date.now(), sharesFate);
+      const nonce = await this.#outbox.peekNonce(Date.now());
+      if (nonce === null) {
+        throw new Error('too many of your messages are waiting to be sent. Try again later');
+      }
+      await this.#outbox.claim(letter, await this.#post.sign(nonce, prepared), Date.now(), sharesFate);
     } catch (error) {
       if (!(error instanceof UnsendableError)) {
         throw error;

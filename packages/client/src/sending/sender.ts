@@ -5,14 +5,14 @@
 
 import { cell } from '../browser/cell.ts';
 import { coalesced } from '../browser/coalesced.ts';
-import { type SignedRequest, type Signer, signRequest } from '../client/request.ts';
+import { randomSalt, type SignedRequest, type Signer, signRequest } from '../client/request.ts';
 import { type Outcome, submit } from '../client/submit.ts';
 import type { CoreClient } from '../core-client.ts';
 import { toHex } from '../encoding/bytes.ts';
 import type { SigningKey } from '../storage/keys.ts';
 import { type Delivery, deliveryOf } from './delivery.ts';
 import type { Proven, SenderOptions } from './options.ts';
-import { Outbox } from './outbox.ts';
+import { entryOf, Outbox } from './outbox.ts';
 import { SendQueue } from './queue.ts';
 import type { Submission, SubmissionState } from './submission.ts';
 
@@ -95,7 +95,7 @@ export class Sender<S extends Submission> {
     if (this.#before === null) {
       await this.#outbox.advance(next);
     } else {
-      this.#hasRest = !(await this.#outbox.takeOver(this.#before, next, Date.now()));
+      this.#hasRest = !(await this.#outbox.takeOver(this.#before, next, (...request) => this.#signed(...request)));
     }
   }
 
@@ -114,12 +114,14 @@ export class Sender<S extends Submission> {
   async #takeUp(from: number, below: number): Promise<void> {
     const isLeft = (nonce: number) =>
       nonce >= from && nonce < below && !this.#waiting.value.some((sending) => sending.nonce.value === nonce);
-    for (const { nonce, bytes, digest, payload, letter, stage } of await this.#outbox.waiting()) {
+    for (const { nonce, bytes, digest, payload, salt = null, letter, stage } of await this.#outbox.waiting()) {
       if (payload === null || !isLeft(nonce)) {
         continue;
       }
       const isSigned = bytes !== null && digest !== null;
-      const request = isSigned ? { nonce: BigInt(nonce), digest, payload, bytes } : await this.#signed(nonce, payload);
+      const request = isSigned
+        ? { nonce: BigInt(nonce), digest, payload, bytes }
+        : await this.#signed(nonce, payload, null, salt);
       // A concurrent call may have resumed this request meanwhile.
       const known = this.#waiting.value.find((one) => one.letter === letter?.id);
       if (isLeft(nonce) && (known?.request ?? null) === null) {
@@ -158,16 +160,12 @@ export class Sender<S extends Submission> {
   /** Sends a command until its outcome is proven. Outside the queue, `author` also signs it. */
   send(submission: S, author: Signer | null = null): S {
     const sending = this.#show(submission);
-    const { payload } = submission;
     if (this.#queue.take(sending)) {
       return submission;
     }
-    const reserved = this.#numbering.then(() =>
-      author === null ? this.#reserve(sending, payload) : this.#signWithAuthor(sending, payload, author),
-    );
-    const numbered = reserved.then((nonce) => (author === null ? this.#sign(sending, nonce, payload) : undefined));
+    const numbered = this.#numbering.then(() => this.#signAndStore(sending, author));
     this.#numbering = numbered.catch(() => undefined);
-    sending.kept = reserved.catch(() => undefined);
+    sending.kept = this.#numbering;
     numbered.then(
       () => this.#submitNow(sending),
       (error: unknown) =>
@@ -250,35 +248,23 @@ export class Sender<S extends Submission> {
     }
   }
 
-  async #reserve(sending: Delivery<S>, payload: Uint8Array): Promise<number> {
-    await this.#started;
-    this.#endCancelling(sending);
-    const nonce = await this.#outbox.reserve(Date.now(), payload);
-    if (nonce === null) {
-      throw new Error(TOO_MANY);
-    }
-    sending.nonce.value = nonce;
-    return nonce;
-  }
-
   /**
-   * No other tab can sign for a second key, so the nonce is taken only together with the finished
-   * request. A tab that closes while it signs then leaves no gap for later requests to wait behind.
+   * Takes a nonce together with the finished request. A tab that closes while it signs therefore
+   * leaves no gap for later requests to wait behind.
    */
-  async #signWithAuthor(sending: Delivery<S>, payload: Uint8Array, author: Signer): Promise<number> {
+  async #signAndStore(sending: Delivery<S>, author: Signer | null): Promise<void> {
     await this.#started;
     for (;;) {
       const nonce = await this.#outbox.peekNonce(Date.now());
       if (nonce === null) {
         throw new Error(TOO_MANY);
       }
-      const request = await this.#signed(nonce, payload, author);
+      const request = await this.#signed(nonce, sending.submission.payload, author);
       this.#endCancelling(sending);
-      const { bytes, digest } = request;
-      if (await this.#outbox.storeSigned([{ nonce, reservedAtMs: Date.now(), bytes, digest, payload }])) {
+      if (await this.#outbox.storeSigned([entryOf(request, Date.now())])) {
         sending.nonce.value = nonce;
         sending.request = request;
-        return nonce;
+        return;
       }
     }
   }
@@ -291,18 +277,13 @@ export class Sender<S extends Submission> {
     sending.taker = 'outbox';
   }
 
-  async #sign(sending: Delivery<S>, nonce: number, payload: Uint8Array): Promise<void> {
-    try {
-      sending.request = await this.#signed(nonce, payload);
-    } catch (error) {
-      // The user is told that the request was not sent, so a later visit must not send it.
-      sending.nonce.value = null;
-      await this.#outbox.drop(nonce);
-      throw error;
-    }
-  }
-
-  #signed(nonce: number, payload: Uint8Array, author?: Signer | null, salt?: Uint8Array): Promise<SignedRequest> {
+  /** R13, R16: a new request gets a random salt. A stored one is signed with the `salt` it had. */
+  #signed(
+    nonce: number,
+    payload: Uint8Array,
+    author?: Signer | null,
+    salt: Uint8Array | null = randomSalt(),
+  ): Promise<SignedRequest> {
     return signRequest(this.#key, this.#client.committee.clientDomain, BigInt(nonce), payload, author, salt);
   }
 

@@ -12,7 +12,7 @@ import * as ed25519 from '@noble/ed25519';
 import type { Page } from '@playwright/test';
 import { areEqual, fromHex, Reader, toHex } from 'outvote-client/encoding';
 import { type Answer, type OperationPart, signRequest } from 'outvote-client/test-support/protocol';
-import { digest, Kind, signingBytes, type Statement } from 'outvote-client/verify';
+import { digest, Kind, readRequestHead, signingBytes, type Statement } from 'outvote-client/verify';
 import { writeInvitation } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
@@ -55,9 +55,7 @@ type Entry = { payload: Uint8Array; session: Uint8Array; author: Uint8Array; non
 
 function decodeRequest(bytes: Uint8Array, cluster: TestCluster): Entry {
   const reader = new Reader(bytes);
-  const session = reader.fixed(32);
-  const nonce = reader.u64();
-  const count = reader.u32();
+  const { session, nonce, count } = readRequestHead(reader);
   const author = reader.option(() => reader.fixed(32 + 64).slice(0, 32)) ?? session;
   const query = reader.bool();
   const payload = reader.blob(1 << 20);

@@ -97,8 +97,8 @@ export async function register(page: Page, name: string): Promise<void> {
   }
 }
 
-/** A request of one `SetEncryptionKey`: session, nonce and count, its author, and its length. */
-const SETS_KEY = /"[0-9a-f]{88}01[0-9a-f]{192}00[0-9a-f]{8}08/;
+/** A request of one `SetEncryptionKey`: session, nonce, count, salt, author and length. */
+const SETS_KEY = /"[0-9a-f]{120}01[0-9a-f]{192}00[0-9a-f]{8}08/;
 
 /**
  * Among real replicas a page with a new name goes on to set its encryption key. This waits for

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page, Request } from '@playwright/test';
 import { bytesOf, Reader, toHex } from 'outvote-client/encoding';
+import { readRequestHead } from 'outvote-client/verify';
 import { decodeWritten } from '../../src/lib/chat/operations.ts';
 import { type KeyPair, pairOf } from '../../src/lib/encryption/hpke.ts';
 import { committeeAt } from './client.ts';
@@ -57,7 +58,7 @@ export function operationIn(request: Request): Uint8Array | null {
     return null;
   }
   const reader = new Reader(bytesOf((request.postDataJSON() as { request: string }).request));
-  reader.fixed(32 + 8 + 4);
+  readRequestHead(reader);
   reader.option(() => reader.fixed(96));
   reader.bool();
   return reader.blob(1 << 20);

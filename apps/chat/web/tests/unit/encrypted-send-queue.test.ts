@@ -6,16 +6,16 @@
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
 import { CoreClient, Replicas, Trust } from 'outvote-client/core';
-import { fromHex, toHex } from 'outvote-client/encoding';
-import { Outbox } from 'outvote-client/test-support/protocol';
-import { digest } from 'outvote-client/verify';
+import { bytesOf, fromHex, Reader, toHex } from 'outvote-client/encoding';
+import { Outbox, signRequest } from 'outvote-client/test-support/protocol';
+import { digest, readRequestHead } from 'outvote-client/verify';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { encodeOperation, isExclusion } from '../../src/lib/chat/operations.ts';
-import type { Cluster } from '../../src/state/cluster.svelte.ts';
 import { type Connection, encryptingQueue, type Encryptor } from '../../src/state/encrypted-send-queue.ts';
 import { ChatSender } from '../../src/state/sender.ts';
 import { makeCluster, makeReceipt } from 'outvote-client/test-support/cluster';
-import { keyOf, PAYLOAD_AT, until } from '../support/sender.ts';
+import { keyOf, payloadIn, unsignedEntry, until } from '../support/sender.ts';
+import { attest, nonceOf } from '../support/signed.ts';
 
 // What waits after a test would be handed in again for ever.
 mock.timers.enable({ apis: ['setTimeout'] });
@@ -27,29 +27,102 @@ const LETTER = { kind: 'post-content', room: 'plans', notify: [], content: conte
 function answerTo(request: string): string {
   const body = fromHex(request.slice(0, -128)) as Uint8Array;
   const session = body.slice(0, 32);
-  const payload = body.slice(PAYLOAD_AT);
+  const payload = payloadIn(body);
   const operation = { session, nonce: 1n, index: 0, request: digest(body), author: session, query: false, payload };
   const receipt = makeReceipt(cluster, { operation, answer: { refused: { code: 'key-outdated', message: '' } } });
   return body[32] === 1 ? `{"outcome":"rejected","receipt":${receipt}}` : '{"outcome":"pending"}';
 }
 
-async function tabs(seed: number, seal: Encryptor['seal'], connection?: Connection) {
+async function tabs(seed: number, seal: Encryptor['seal'], connection?: Connection, isCurrent = true) {
   const key = { ...keyOf(seed), isNew: true };
-  const replicas = new Replicas([{ id: 0, url: 'http://127.0.0.1:4000' }], (_, { body }) =>
-    Promise.resolve(new Response(answerTo((JSON.parse(String(body)) as { request: string }).request))),
-  );
-  const encryptor = { mayBeEncrypted: () => true, isUrgent: () => false, isCurrent: () => Promise.resolve(true), seal };
+  /** The requests that this tab has submitted. */
+  const sent: string[] = [];
+  const replicas = new Replicas([{ id: 0, url: 'http://127.0.0.1:4000' }], (_, { body }) => {
+    if (body === undefined) {
+      return Promise.resolve(
+        Response.json({ attestations: [0, 1].map((id) => attest(cluster, id, nonceOf(toHex(key.publicKey), 2))) }),
+      );
+    }
+    const { request } = JSON.parse(String(body)) as { request: string };
+    sent.push(request);
+    return Promise.resolve(new Response(answerTo(request)));
+  });
+  const encryptor = { mayBeEncrypted: () => true, isUrgent: () => false, isCurrent: () => Promise.resolve(isCurrent), seal };
   const client = new CoreClient({ key, trust: new Trust(replicas, cluster.committee) });
-  const tab = new ChatSender(client, {} as Cluster, { queue: encryptingQueue(encryptor, connection) });
+  const tab = new ChatSender(
+    client,
+    { currentBlock: () => Promise.resolve(0) },
+    { queue: encryptingQueue(encryptor, connection) },
+  );
   await tab.resume();
-  return { tab, other: new Outbox(`${toHex(cluster.committee.cluster)}/${toHex(key.publicKey)}`) };
+  return { key, tab, sent, other: new Outbox(`${toHex(cluster.committee.cluster)}/${toHex(key.publicKey)}`) };
+}
+
+const saltIn = (request = '') => readRequestHead(new Reader(bytesOf(request))).salt;
+const SUBSTITUTE = encodeOperation({ kind: 'hide-message', room: LETTER.room, index: Number.MAX_SAFE_INTEGER });
+
+// R13, R16
+test('a letter is stored as a finished request, and gets a new salt if it comes back', async () => {
+  const { tab, sent, other } = await tabs(34, async ({ content }) => ({ content, isFresh: () => true }));
+  tab.send(LETTER);
+  await until(() => sent.length === 2);
+  assert.notDeepEqual(saltIn(sent[0]) ?? assert.fail(), saltIn(sent[1]) ?? assert.fail());
+  assert.deepEqual(
+    (await other.waiting()).map(({ bytes }) => bytes && toHex(bytes)),
+    [sent[1]],
+  );
+});
+
+test('a letter is signed again if another request takes its nonce meanwhile', async (context) => {
+  const { tab, sent, other } = await tabs(35, async ({ content }) => ({ content, isFresh: () => true }));
+  await other.advance(2);
+  const peek = context.mock.method(Outbox.prototype, 'peekNonce', async () => {
+    peek.mock.restore();
+    await other.storeSigned([unsignedEntry(2, Uint8Array.of(1))]);
+    return 2;
+  });
+  const sending = tab.send(LETTER);
+  await until(() => sent.length > 0);
+  assert.equal(sending.nonce, 3);
+  assert.deepEqual(
+    (await other.waiting()).map(({ payload }) => payload),
+    [Uint8Array.of(1), encodeOperation(LETTER)],
+  );
+});
+
+// K8, R16
+test('every tab signs the same salted substitute for an outdated letter', async () => {
+  const open = () => tabs(36, async ({ content }) => ({ content, isFresh: () => false }), undefined, false);
+  const first = await open();
+  await first.other.advance(2);
+  first.tab.send(LETTER);
+  await until(() => first.sent.length > 0);
+  const second = await open();
+  await until(() => second.sent.length > 0);
+  assert.deepEqual(second.sent, first.sent);
+  assert.deepEqual(payloadIn(bytesOf(first.sent[0] ?? '').slice(0, -64)), SUBSTITUTE);
+  assert.notEqual(saltIn(first.sent[0]), null);
+});
+
+for (const isCurrent of [true, false]) {
+  test(`an earlier release’s ${isCurrent ? 'letter is sent' : 'outdated letter is replaced'} without a salt`, async () => {
+    const { key, tab, sent, other } = await tabs(isCurrent ? 37 : 38, () => assert.fail(), undefined, isCurrent);
+    const payload = encodeOperation(LETTER);
+    const [id = 0] = await other.enqueue([{ lane: LETTER.room, payload, isUrgent: false }], 0);
+    await other.advance(2);
+    await other.storeSigned([unsignedEntry(2, payload, { id, room: LETTER.room, payload })]);
+    await tab.resume();
+    await until(() => sent.length > 0);
+    const { bytes } = await signRequest(key, cluster.committee.clientDomain, 2n, isCurrent ? payload : SUBSTITUTE);
+    assert.deepEqual(sent, [toHex(bytes)]);
+  });
 }
 
 test('a letter leaves the page whenever another tab clears it away', async (context) => {
   const { tab, other } = await tabs(31, async ({ content }) => {
     // The other tab is faster, and has its answer.
     const [letter = assert.fail()] = (await other.letters()).waiting;
-    await other.claim(letter, letter.payload, 0);
+    await other.storeSigned([unsignedEntry(1, letter.payload, letter)]);
     await other.advance(2);
     const look = context.mock.method(Outbox.prototype, 'waiting', async () => {
       look.mock.restore();
@@ -71,7 +144,7 @@ test('a closed tab’s letter that comes back is sealed anew by a tab that never
   });
   const payload = encodeOperation(LETTER);
   const [id = 0] = await other.enqueue([{ lane: LETTER.room, payload, isUrgent: false }], 0);
-  await other.claim({ id, room: LETTER.room, payload }, payload, 0);
+  await other.storeSigned([unsignedEntry(1, payload, { id, room: LETTER.room, payload })]);
   tab.send({ ...LETTER, room: 'hut' });
   await until(() => sealed.length === 2);
   assert.deepEqual(sealed, ['hut', 'plans']);
@@ -94,7 +167,7 @@ test('a letter is not encrypted before its tab knows of a removal that another t
   });
   const removal = encodeOperation({ kind: 'remove', room: LETTER.room, member: new Uint8Array(32) });
   await other.advance(2);
-  await other.reserve(0, removal);
+  await other.storeSigned([unsignedEntry(2, removal)]);
   tab.send(LETTER);
   await until(() => known.length > 0);
   assert.deepEqual(known, [[removal]]);

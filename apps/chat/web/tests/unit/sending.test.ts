@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
-import { collectOutbox, CoreClient, orphanOutbox, Replicas, rewriteOutbox, Trust } from 'outvote-client/core';
-import { fromHex, toHex } from 'outvote-client/encoding';
-import { deliveryOf, Outbox } from 'outvote-client/test-support/protocol';
-import { digest } from 'outvote-client/verify';
+import { collectOutbox, CoreClient, orphanOutbox, Replicas, rewriteOutbox, sendOnce, Trust } from 'outvote-client/core';
+import { bytesOf, fromHex, Reader, toHex } from 'outvote-client/encoding';
+import { deliveryOf, Outbox, signRequest } from 'outvote-client/test-support/protocol';
+import { digest, readRequestHead } from 'outvote-client/verify';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { withoutReference } from '../../src/state/pending-after-move.ts';
 import { ChatSender } from '../../src/state/sender.ts';
 import { makeCluster, makeReceipt, type TestCluster } from 'outvote-client/test-support/cluster';
-import { keyOf, PAYLOAD_AT, turn, until } from '../support/sender.ts';
+import { keyOf, payloadIn, turn, unsignedEntry, until } from '../support/sender.ts';
 import { attest, nonceOf } from '../support/signed.ts';
 
 // For the whole file: what waits after a test would be handed in again for ever.
@@ -38,7 +38,7 @@ async function browser(seed: number) {
   ]);
   /** The numbers of the requests that are agreed on. */
   const agreed = new Set<number>();
-  const tab = (cluster: TestCluster, sign = key.sign, from = cluster === after ? idOf(before) : null) => {
+  const clientOf = (cluster: TestCluster, sign = key.sign) => {
     const replicas = new Replicas(
       [0, 1, 2, 3].map((id) => ({ id, url: `http://127.0.0.1:${4000 + id}` })),
       (url, init) => {
@@ -58,16 +58,20 @@ async function browser(seed: number) {
         return Promise.resolve(new Response(JSON.stringify({ attestations, outcome: 'pending' })));
       },
     );
-    const client = new CoreClient({ key: { ...key, sign }, trust: new Trust(replicas, cluster.committee) });
-    return new ChatSender(client, { currentBlock: () => Promise.resolve(0) }, { previousCluster: from });
+    return new CoreClient({ key: { ...key, sign }, trust: new Trust(replicas, cluster.committee) });
   };
+  const tab = (cluster: TestCluster, sign = key.sign, from = cluster === after ? idOf(before) : null) =>
+    new ChatSender(clientOf(cluster, sign), { currentBlock: () => Promise.resolve(0) }, { previousCluster: from });
+  /** The distinct bodies that the replicas got, in hexadecimal. */
+  const bodies = (cluster: TestCluster) => [...(heard.get(cluster) ?? [])];
+  const outboxIn = (cluster: TestCluster) => new Outbox(`${idOf(cluster)}/${toHex(key.publicKey)}`);
   /** The requests that the replicas got, by their numbers. */
   const sent = (cluster = after) =>
-    [...(heard.get(cluster) ?? [])].map((hex) => `${Number(fromHex(hex)?.[32])} ${hex.slice(2 * PAYLOAD_AT)}`).sort();
+    [...(heard.get(cluster) ?? [])].map((hex) => `${Number(fromHex(hex)?.[32])} ${toHex(payloadIn(bytesOf(hex)))}`).sort();
   const old = tab(before);
   ['a', 'b', 'c'].forEach((text) => old.send(says(text)));
   await until(() => sent(before).length === 3);
-  return { key, up, first, agreed, tab, sent, old };
+  return { key, up, first, agreed, clientOf, tab, sent, bodies, outboxIn, old };
 }
 
 /** That this request was agreed on, and its proof. */
@@ -79,7 +83,7 @@ function committed(session: Uint8Array, body: Uint8Array): string {
     request: digest(body),
     author: session,
     query: false,
-    payload: body.slice(PAYLOAD_AT),
+    payload: payloadIn(body),
   };
   return `{"outcome":"committed","sequence":12,"answer":{},"receipt":${makeReceipt(after, { operation, answer: { done: new Uint8Array() } })}}`;
 }
@@ -96,6 +100,56 @@ test('what waits when a chat moves is sent once, however many tabs take it along
   await until(() => sent().length >= 5);
   assert.deepEqual(sent().slice(0, 2), numbered('b', 'c'));
   assert.equal(sent().length, 5);
+});
+
+const saltIn = (body: string) => readRequestHead(new Reader(bytesOf(body))).salt;
+
+// R13, R16
+test('each request has its own salt, and is stored whole for tabs that know no salts', async () => {
+  const { clientOf, tab, bodies, outboxIn } = await browser(60);
+  await tab(before).resume();
+  await sendOnce(clientOf(before), encodeOperation(says('a')));
+  const all: string[] = [];
+  for (const cluster of [before, after]) {
+    await tab(cluster).resume();
+    const stored = (await outboxIn(cluster).waiting()).map(({ bytes }) => toHex(bytes?.slice(0, -64) ?? assert.fail()));
+    await until(() => bodies(cluster).length >= stored.length);
+    assert.deepEqual(bodies(cluster).sort(), stored.sort());
+    all.push(...stored);
+  }
+  assert.equal(new Set(all.map((body) => toHex(saltIn(body) ?? assert.fail()))).size, 4 + 3);
+});
+
+// E4
+test('a request that an earlier release has stored is sent without a salt, as that release sends it', async () => {
+  const { key, tab, bodies, outboxIn } = await browser(61);
+  const payload = encodeOperation(says('b'));
+  await outboxIn(unmoved).advance(2);
+  await outboxIn(unmoved).storeSigned([unsignedEntry(2, payload)]);
+  await tab(unmoved).resume();
+  await until(() => bodies(unmoved).length > 0);
+  const { bytes } = await signRequest(key, unmoved.committee.clientDomain, 2n, payload);
+  assert.deepEqual(bodies(unmoved), [toHex(bytes.slice(0, -64))]);
+});
+
+// E4
+test('after an interrupted move, the same requests are signed for the cluster that remains', async () => {
+  const { tab, bodies, outboxIn } = await browser(62);
+  await collectOutbox(idOf(before), idOf(after));
+  assert.ok((await outboxIn(after).waiting()).every(({ bytes }) => bytes === null));
+  await tab(after).resume();
+  await until(() => bodies(after).length >= 3);
+  assert.deepEqual(bodies(after).sort(), bodies(before).sort());
+});
+
+test('rewriting keeps a stored request only if its operation is unchanged', async () => {
+  const { key, outboxIn } = await browser(63);
+  const changed = toHex(encodeOperation(says('c')));
+  await rewriteOutbox(key.publicKey, idOf(before), idOf(after), (one) => (toHex(one) === changed ? Uint8Array.of(1) : one));
+  assert.deepEqual(
+    (await outboxIn(before).waiting()).map(({ bytes }) => bytes !== null),
+    [true, true, false],
+  );
 });
 
 test('a tab that is closed before it has signed leaves what waits to the next one', async () => {
@@ -188,11 +242,13 @@ test('what is sent after a tab was closed while it signed does not wait for that
   });
   const open = tab(unmoved);
   await Promise.all([closed.resume(), open.resume()]);
-  closed.send(says('b'));
+  let isKept = false;
+  void closed.send(says('b')).kept.then(() => (isKept = true));
   await until(() => isSigning);
   open.send(says('c'));
-  await until(() => sent(unmoved).length === 2);
-  assert.deepEqual(sent(unmoved), numbered('b', 'c'));
+  await until(() => sent(unmoved).length === 1);
+  assert.deepEqual(sent(unmoved), numbered('c'));
+  assert.equal(isKept, false, 'the text must stay in the stored draft');
 });
 
 test('a tab that closes while a second key signs does not block later requests', async () => {
@@ -220,7 +276,11 @@ test('a tab that closes while a second key signs does not block later requests',
 test('what a tab signs while another takes it along is sent once', async () => {
   const { key, tab, sent } = await browser(32);
   let signed: (() => void) | undefined;
-  const slow = tab(before, (bytes) => new Promise<void>((resolve) => (signed = resolve)).then(() => key.sign(bytes)));
+  // Only its first signature is slow.
+  const slow = tab(before, async (bytes) => {
+    await (signed === undefined ? new Promise<void>((resolve) => (signed = resolve)) : undefined);
+    return key.sign(bytes);
+  });
   slow.send(says('d'));
   await until(() => signed !== undefined);
   await tab(after).resume();
@@ -305,7 +365,7 @@ test('a successor gets no pending reference to a message, and no gap in the numb
   const outbox = new Outbox(`${idOf(before)}/${toHex(key.publicKey)}`);
   const queued = operations.toReversed().map((one) => ({ lane: 'lobby', payload: encodeOperation(one), isUrgent: false }));
   await outbox.enqueue(queued, 0);
-  assert.equal(await outbox.claim((await outbox.letters()).waiting[0] ?? assert.fail(), Uint8Array.of(1), 0), 9);
+  assert.ok(await outbox.storeSigned([unsignedEntry(9, Uint8Array.of(1), (await outbox.letters()).waiting[0])]));
   const ofOtherChat = new Outbox('club/device');
   await ofOtherChat.enqueue(queued, 0);
 
