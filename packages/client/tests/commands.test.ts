@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { BATCH } from '../src/application/batches.ts';
 import { Commands } from '../src/application/commands.ts';
 import { OutcomeUnknownError } from '../src/application/errors.ts';
 import type { Services } from '../src/application/services.ts';
@@ -76,6 +77,25 @@ test('a visit’s first batch does not trust a stored nonce that may come from a
   [1, 2].forEach((byte) => void execute(byte));
   await until(() => sent.size === 2);
   assert.deepEqual([...sent].sort(), ['nonce 4: 1', 'nonce 5: 2']);
+});
+
+test('commands that another tab has delivered settle in order, however many there are', async (context) => {
+  const { commands, outbox, sent, execute } = await device(context, 5);
+  const settled: number[] = [];
+  const bytes = Array.from({ length: 2 * BATCH + 3 }, (_, at) => at);
+  bytes.forEach((byte) => void execute(byte).then(() => settled.push(byte)));
+  const call = new AbortController();
+  const cancelled = execute(255, call.signal);
+  await until(() => sent.size === BATCH);
+  const { entries, waiting } = await outbox.letters();
+  await Promise.all(entries.map(({ nonce }) => outbox.drop(nonce)));
+  await Promise.all(waiting.slice(0, -2).map(({ id }) => outbox.failQueuedMessage(id)));
+  // A cancelled call makes this tab look at the outbox once.
+  call.abort();
+  await cancelled;
+  await until(() => settled.length >= bytes.length - 1);
+  assert.deepEqual(settled, bytes.slice(0, -1));
+  assert.equal(commands.pending().length, 1);
 });
 
 // M19, R13, R16

@@ -8,7 +8,7 @@ import { areEqual, toHex } from '../encoding/bytes.ts';
 import { batching } from '../sending/batching.ts';
 import { deliveryOf } from '../sending/delivery.ts';
 import type { Proven } from '../sending/options.ts';
-import { Outbox } from '../sending/outbox.ts';
+import { commandIdOf, Outbox } from '../sending/outbox.ts';
 import type { Sender } from '../sending/sender.ts';
 import { Submission } from '../sending/submission.ts';
 import type { SigningKey } from '../storage/keys.ts';
@@ -221,9 +221,9 @@ export class Commands {
   /** Returns the payloads in the outbox by their IDs, oldest first. */
   async #stored(): Promise<Map<number, Uint8Array>> {
     const { entries, waiting } = await this.#outbox.letters();
-    const queued = waiting.filter(({ room }) => room === this.#services.membership.cluster);
-    // Earlier releases stored only a nonce, which is always lower than the queue's IDs.
-    const signed = entries.flatMap(({ letter, nonce, payload }) => (payload ? [{ id: letter?.id ?? nonce, payload }] : []));
+    const { cluster } = this.#services.membership;
+    const queued = waiting.filter(({ room }) => room === cluster);
+    const signed = entries.flatMap((entry) => (entry.payload ? [{ id: commandIdOf(entry), payload: entry.payload }] : []));
     return new Map([...signed, ...queued].map(({ id, payload }) => [id, payload]));
   }
 
@@ -265,12 +265,12 @@ export class Commands {
 
   /** Settles the oldest commands that have left the outbox, whichever tab has delivered them. */
   async #collectResults(): Promise<void> {
-    const known = [...this.#tracked].flatMap((command) => {
-      const id = command.storedId();
-      return id === null ? [] : [{ command, id, isReturned: command.call !== undefined }];
-    });
-    const stored = await this.#stored();
-    const firstWaiting = known.findIndex(({ id, command }) => stored.has(id) || command.isCancelling);
+    const known = this.#oldestStored();
+    const gone = await this.#outbox.countGone(
+      known.map(({ id }) => id),
+      this.#services.membership.cluster,
+    );
+    const firstWaiting = known.findIndex(({ command }, at) => at === gone || command.isCancelling);
     const done = (firstWaiting < 0 ? known : known.slice(0, firstWaiting)).filter(({ command }) => this.#tracked.has(command));
     if (done.length > 0 && !this.#services.closed.aborted) {
       const results = await this.#results.take(done);
@@ -278,7 +278,21 @@ export class Commands {
     }
     if (this.#tracked.size === 0) {
       this.#onDrained();
+    } else if (known.length === BATCH && firstWaiting < 0) {
+      void this.#collect();
     }
+  }
+
+  /** Returns at most one batch, so that the work for each result does not grow with the queue. */
+  #oldestStored(): { command: Tracked; id: number; isReturned: boolean }[] {
+    const known = [];
+    for (const command of this.#tracked) {
+      const id = command.storedId();
+      if (id !== null && known.push({ command, id, isReturned: command.call !== undefined }) === BATCH) {
+        break;
+      }
+    }
+    return known;
   }
 
   #settle(command: Tracked, storedId: number, result: Result): void {

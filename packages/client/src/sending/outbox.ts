@@ -76,6 +76,9 @@ export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: 
   return null;
 }
 
+/** Earlier releases stored only a nonce, which is always lower than the queue's IDs. */
+export const commandIdOf = ({ letter, nonce }: OutboxEntry): number => letter?.id ?? nonce;
+
 /** Returns the entry that stores a finished request. */
 export function entryOf({ nonce, bytes, digest, payload }: SignedRequest, nowMs: number, letter?: QueuedMessage): OutboxEntry {
   return { nonce: Number(nonce), reservedAtMs: nowMs, bytes, digest, payload, letter };
@@ -136,6 +139,20 @@ export class Outbox {
 
   letters(): Promise<QueuedMessages> {
     return this.#withQueue((now) => now);
+  }
+
+  /** Returns how many of the first `ids` have left both the lane's queue and the requests. */
+  countGone(ids: readonly number[], lane: string): Promise<number> {
+    return transact(['outbox'], 'readonly', async (store, wait) => {
+      const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
+      const sent = new Set(entries.filter(({ payload }) => payload !== null).map(commandIdOf));
+      for (const [at, id] of ids.entries()) {
+        if (sent.has(id) || (await wait<QueuedMessage | undefined>(store('outbox').get([this.#queueKey, id])))?.room === lane) {
+          return at;
+        }
+      }
+      return ids.length;
+    });
   }
 
   /** Queues each letter last, or first if it `isUrgent`, and returns their IDs. */
