@@ -32,7 +32,7 @@ export function signingErrorText(error: unknown): string {
 
 /** The polling interval while the user is viewing the replicas. */
 const POLL_MS = 1_000;
-/** Otherwise only one in this many turns polls, and fewer still while nobody uses the tab. */
+/** Otherwise only one in this many turns polls, and fewer still in a quiet tab with a change. */
 const TURNS = 5;
 const QUIET_TURNS = 30;
 const TIMEOUT_MS = 5_000;
@@ -55,11 +55,14 @@ class Changes {
     let turn = 0;
     setInterval(() => {
       const isWatched = view.isAskingMachines || ['machines', 'change', 'replace'].includes(view.dialog?.kind ?? '');
-      if (
-        (turn++ % (chat.isQuiet ? QUIET_TURNS : TURNS) === 0 || isWatched) &&
-        document.visibilityState === 'visible' &&
-        this.isHost
-      ) {
+      if (chat.isQuiet && !isWatched && this.open.length === 0) {
+        // No event announces a proposal. But approving one takes input, which ends the quiet, and
+        // the next turn then polls.
+        turn = 0;
+        return;
+      }
+      const isDue = turn++ % (chat.isQuiet ? QUIET_TURNS : TURNS) === 0 || isWatched;
+      if (isDue && document.visibilityState === 'visible' && this.isHost) {
         void this.#poll();
       }
     }, POLL_MS);
