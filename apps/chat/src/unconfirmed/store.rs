@@ -24,7 +24,7 @@ const FILE_BYTES_MAX: u64 = 128 << 10;
 /// The reason why a request was not stored.
 #[derive(Debug)]
 pub(crate) enum Refusal {
-    /// It has an invalid signature or a salt, is nested, or does not have exactly one operation.
+    /// It has an invalid signature, is nested, or does not have exactly one operation.
     Invalid(outvote::replica::ApiError),
     NotADevice,
     /// Its nonce is used, belongs to another stored request, or would leave a gap.

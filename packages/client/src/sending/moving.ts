@@ -1,14 +1,13 @@
 /** Prepares the stored commands for a move to another cluster. */
 
-import { saltIn } from '../client/request.ts';
 import { areEqual, toHex } from '../encoding/bytes.ts';
 import { type Table, transact, type Wait } from '../storage/database.ts';
-import { type OutboxEntry, QUEUES, type QueuedMessage, unsentLetter } from './outbox.ts';
+import { type OutboxEntry, QUEUES, type QueuedMessage, saltOf, unsentLetter } from './outbox.ts';
 
 type Row<T> = { key: [string, number]; device: string; value: T };
 
-/** The fields of an entry whose stored request no longer matches its nonce or its payload. */
-const UNSIGNED = { bytes: null, digest: null, salt: null };
+/** Removes a stored request that no longer matches its entry's cluster, nonce or payload. */
+const unsigned = (entry: OutboxEntry): OutboxEntry => ({ ...entry, bytes: null, digest: null, salt: saltOf(entry) });
 
 /** Returns the rows of a cluster's sessions, or those of the queues, in ascending order. */
 async function rowsOf<T>(prefix: string, outbox: Table, wait: Wait): Promise<Row<T>[]> {
@@ -34,12 +33,11 @@ export function collectOutbox(previousCluster: string, cluster: string): Promise
       if (next === undefined) {
         // No sender has started here, so the nonce still shows whether the request was executed.
         // If the move is interrupted, a sender must sign the same request for this cluster (E4).
-        const salt = value.bytes === null ? (value.salt ?? null) : saltIn(value.bytes);
-        outbox.put({ ...value, ...UNSIGNED, salt } satisfies OutboxEntry, [session, value.nonce]);
+        outbox.put(unsigned(value), [session, value.nonce]);
       } else if (value.nonce >= ((await nextOf(key[0])) ?? next)) {
         const last = (await rowsOf<OutboxEntry>(cluster, outbox, wait)).findLast((row) => row.device === device);
         const nonce = Math.max(next, (last?.value.nonce ?? 0) + 1);
-        outbox.put({ ...value, ...UNSIGNED, nonce } satisfies OutboxEntry, [session, nonce]);
+        outbox.put({ ...unsigned(value), nonce } satisfies OutboxEntry, [session, nonce]);
       } else if (value.isOrphan === true) {
         const unsent = unsentLetter(value);
         outbox.put(unsent, [`${QUEUES}/${device}`, unsent.id]);
@@ -82,7 +80,7 @@ export function rewriteOutbox(
       const command = letter?.payload ?? value.payload;
       const payload = command && rewrite(command);
       if (command === null || payload === null || !areEqual(payload, command)) {
-        replace(key, payload && (letter ? { ...value, letter: { ...letter, payload } } : { ...value, ...UNSIGNED, payload }));
+        replace(key, payload && (letter ? { ...value, letter: { ...letter, payload } } : { ...unsigned(value), payload }));
       }
     }
     // All clusters share the key's queue, and another tab may already be writing to the next one.

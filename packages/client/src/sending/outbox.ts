@@ -5,7 +5,7 @@
  */
 
 import { batched } from '../browser/coalesced.ts';
-import type { SignedRequest } from '../client/request.ts';
+import { saltIn, type SignedRequest } from '../client/request.ts';
 import { areEqual } from '../encoding/bytes.ts';
 import { numberedKeys, type Table, transact, type Wait } from '../storage/database.ts';
 
@@ -34,6 +34,8 @@ export type QueuedMessage = {
   payload: Uint8Array;
   /** The reason why the letter can never be sent, if it has failed permanently. */
   refusal?: string;
+  /** The nonce and salt of the request that carried the letter in the previous cluster. */
+  moved?: { nonce: number; salt: Uint8Array | null };
 };
 
 export type OutboxEntry = {
@@ -78,6 +80,9 @@ export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: 
 
 /** Earlier releases stored only a nonce, which is always lower than the queue's IDs. */
 export const commandIdOf = ({ letter, nonce }: OutboxEntry): number => letter?.id ?? nonce;
+
+/** Returns the salt with which an entry was signed, or must be signed again. */
+export const saltOf = ({ bytes, salt = null }: OutboxEntry): Uint8Array | null => (bytes === null ? salt : saltIn(bytes));
 
 /** Returns the entry that stores a finished request. */
 export function entryOf({ nonce, bytes, digest, payload }: SignedRequest, nowMs: number, letter?: QueuedMessage): OutboxEntry {
@@ -302,11 +307,11 @@ export class Outbox {
   async takeOver(
     before: Outbox,
     stated: number,
-    sign: (nonce: number, payload: Uint8Array) => Promise<SignedRequest>,
+    sign: (nonce: number, payload: Uint8Array, salt?: Uint8Array | null) => Promise<SignedRequest>,
   ): Promise<boolean> {
     let rest = await this.#moveFrom(before, stated, null);
     while (rest !== null && rest.nonce !== null) {
-      rest = await this.#moveFrom(before, stated, await sign(rest.nonce, rest.payload));
+      rest = await this.#moveFrom(before, stated, await sign(rest.nonce, rest.payload, rest.salt));
     }
     return rest === null;
   }
@@ -320,7 +325,7 @@ export class Outbox {
     before: Outbox,
     stated: number,
     signed: SignedRequest | null,
-  ): Promise<{ nonce: number | null; payload: Uint8Array } | null> {
+  ): Promise<{ nonce: number | null; payload: Uint8Array; salt: Uint8Array | null | undefined } | null> {
     const nowMs = Date.now();
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const known = await wait<number | undefined>(store('sessions').get(this.#session));
@@ -341,13 +346,16 @@ export class Outbox {
         if (payload === null) {
           continue; // The tab that created this entry may still sign it.
         }
+        // E3: the new cluster may hold the old request, and recognises it only by its digest. A
+        // request that keeps its nonce therefore keeps its salt.
+        const salt = saltOf(request);
         if (old >= first && letter !== undefined) {
           // It is prepared again, because `rewriteOutbox` may have changed it.
-          store('outbox').put(letter, [this.#queueKey, letter.id]);
+          store('outbox').put({ ...letter, moved: { nonce: old, salt } } satisfies QueuedMessage, [this.#queueKey, letter.id]);
         } else if (old >= first) {
           const nonce = freeNonce(next, entries, nowMs);
           if (signed === null || Number(signed.nonce) !== nonce || !areEqual(signed.payload, payload)) {
-            return { nonce, payload };
+            return { nonce, payload, salt: nonce === old ? salt : undefined };
           }
           const entry = entryOf(signed, nowMs);
           entries.push(entry);

@@ -5,7 +5,7 @@
  */
 
 import { coalesced } from '../browser/coalesced.ts';
-import { saltIn, type SignedRequest, type Signer } from '../client/request.ts';
+import type { SignedRequest, Signer } from '../client/request.ts';
 import { NO_RESPONSE, type Outcome } from '../client/submit.ts';
 import type { Delivery } from './delivery.ts';
 import type { Preparing, SenderOptions } from './options.ts';
@@ -156,8 +156,9 @@ export class SendQueue<S extends Submission> {
     if (next === null || !(await this.#outbox.markReplaced(Number(request.nonce), next))) {
       return next === null ? NO_RESPONSE : attempt(request);
     }
-    // The substitute is not stored. With the letter's salt, every tab signs the same one.
-    const outcome = await attempt(await this.#post.sign(Number(request.nonce), substitute, null, saltIn(request.bytes)));
+    // K8: every tab, also of an earlier release, must sign the same substitute, so it has no salt.
+    // Otherwise `nonce-reused` would not prove that the replicas have the letter.
+    const outcome = await attempt(await this.#post.sign(Number(request.nonce), substitute, null, null));
     if (outcome.kind !== 'rejected') {
       return outcome;
     }
@@ -243,11 +244,7 @@ export class SendQueue<S extends Submission> {
       if (!sent.every(({ payload }) => sharesFate(payload))) {
         return false;
       }
-      const nonce = await this.#outbox.peekNonce(Date.now());
-      if (nonce === null) {
-        throw new Error('too many of your messages are waiting to be sent. Try again later');
-      }
-      await this.#outbox.claim(letter, await this.#post.sign(nonce, prepared), Date.now(), sharesFate);
+      await this.#claim(letter, prepared, sharesFate);
     } catch (error) {
       if (!(error instanceof UnsendableError)) {
         throw error;
@@ -255,6 +252,24 @@ export class SendQueue<S extends Submission> {
       await this.#outbox.failQueuedMessage(letter.id, error.message);
     }
     return true;
+  }
+
+  /** Signs and stores a prepared letter. If another lane takes the nonce first, it signs again. */
+  async #claim(letter: QueuedMessage, prepared: Uint8Array, sharesFate: (earlier: Uint8Array) => boolean): Promise<void> {
+    for (let tried: number | null = null; ;) {
+      const nonce = await this.#outbox.peekNonce(Date.now());
+      if (nonce === null) {
+        throw new Error('too many of your messages are waiting to be sent. Try again later');
+      }
+      if (nonce === tried) {
+        return;
+      }
+      const request = await this.#post.sign(nonce, prepared, null, letter.moved?.nonce === nonce ? letter.moved.salt : undefined);
+      if (await this.#outbox.claim(letter, request, Date.now(), sharesFate)) {
+        return;
+      }
+      tried = nonce;
+    }
   }
 
   /**

@@ -95,7 +95,9 @@ export class Sender<S extends Submission> {
     if (this.#before === null) {
       await this.#outbox.advance(next);
     } else {
-      this.#hasRest = !(await this.#outbox.takeOver(this.#before, next, (...request) => this.#signed(...request)));
+      this.#hasRest = !(await this.#outbox.takeOver(this.#before, next, (nonce, payload, salt) =>
+        this.#signed(nonce, payload, null, salt),
+      ));
     }
   }
 

@@ -91,7 +91,7 @@ test('a letter is signed again if another request takes its nonce meanwhile', as
 });
 
 // K8, R16
-test('every tab signs the same salted substitute for an outdated letter', async () => {
+test('every tab signs the same substitute for an outdated letter, as earlier releases do', async () => {
   const open = () => tabs(36, async ({ content }) => ({ content, isFresh: () => false }), undefined, false);
   const first = await open();
   await first.other.advance(2);
@@ -101,7 +101,7 @@ test('every tab signs the same salted substitute for an outdated letter', async 
   await until(() => second.sent.length > 0);
   assert.deepEqual(second.sent, first.sent);
   assert.deepEqual(payloadIn(bytesOf(first.sent[0] ?? '').slice(0, -64)), SUBSTITUTE);
-  assert.notEqual(saltIn(first.sent[0]), null);
+  assert.equal(saltIn(first.sent[0]), null);
 });
 
 for (const isCurrent of [true, false]) {

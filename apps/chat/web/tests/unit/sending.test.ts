@@ -105,7 +105,7 @@ test('what waits when a chat moves is sent once, however many tabs take it along
 const saltIn = (body: string) => readRequestHead(new Reader(bytesOf(body))).salt;
 
 // R13, R16
-test('each request has its own salt, and is stored whole for tabs that know no salts', async () => {
+test('each request has its own salt, keeps it in a move, and is stored whole for tabs that know no salts', async () => {
   const { clientOf, tab, bodies, outboxIn } = await browser(60);
   await tab(before).resume();
   await sendOnce(clientOf(before), encodeOperation(says('a')));
@@ -117,7 +117,9 @@ test('each request has its own salt, and is stored whole for tabs that know no s
     assert.deepEqual(bodies(cluster).sort(), stored.sort());
     all.push(...stored);
   }
-  assert.equal(new Set(all.map((body) => toHex(saltIn(body) ?? assert.fail()))).size, 4 + 3);
+  assert.equal(new Set(all.map((body) => toHex(saltIn(body) ?? assert.fail()))).size, 4);
+  // E3: the new cluster may hold one of the old requests, so each that keeps its nonce stays the same.
+  assert.deepEqual(bodies(after).sort(), all.slice(1, 4).sort());
 });
 
 // E4
