@@ -53,7 +53,7 @@ fn queue_again(demo: &Demo, executed: &Value, since_s: u64, nonce: Option<u64>) 
     let nonce = nonce.or(content["next"].as_u64()).unwrap();
     let operation = &executed["payload"];
     content["next"] = nonce.into();
-    // R13: the first ID is from before 0.2, and salts an author's signature. The second salts the body.
+    // R13: the first ID is from before 0.2, and salts a signature. The second salts the body.
     content["waiting"] = json!([
         {"id": (1_u64 << 52) + 900, "nonce": nonce, "since_s": since_s, "operation": operation},
         {"id": "5a".repeat(16), "nonce": nonce + 1, "since_s": since_s, "operation": operation},

@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about checkpoints, state transfer and block
+//! Scenarios of `testing/scenarios.txt` about checkpoints, state transfer and block
 //! retention.
 
 use crate::common::*;

@@ -1,4 +1,4 @@
-//! Scenario 51 of `docs/reference/protocol-rules.md`: a log that is damaged in the middle is
+//! Scenario 51 of `testing/scenarios.txt`: a log that is damaged in the middle is
 //! repaired from peers, and a record that no replica still has is reported and never skipped.
 
 use crate::common::*;

@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about liars, clients, clocks and load.
+//! Scenarios of `testing/scenarios.txt` about liars, clients, clocks and load.
 
 use crate::common::*;
 use outvote_adversary::omitter::TURN_US;

@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about overload, including honest leaders that
+//! Scenarios of `testing/scenarios.txt` about overload, including honest leaders that
 //! are wrongly suspected and slow leaders that use the load as an excuse.
 
 use crate::common::*;

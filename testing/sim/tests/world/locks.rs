@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about hidden locks and equivocating leaders.
+//! Scenarios of `testing/scenarios.txt` about hidden locks and equivocating leaders.
 
 use crate::common::*;
 use outvote_adversary::context::send_each;

@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about disks that are wiped or restored from an
+//! Scenarios of `testing/scenarios.txt` about disks that are wiped or restored from an
 //! old copy.
 
 use crate::common::*;

@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about almost valid messages, with one wrong
+//! Scenarios of `testing/scenarios.txt` about almost valid messages, with one wrong
 //! field or one swapped attachment.
 
 use crate::common::*;

@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about disks, power and restarts.
+//! Scenarios of `testing/scenarios.txt` about disks, power and restarts.
 
 use crate::common::*;
 use outvote_replica::{Event, Suspicion};

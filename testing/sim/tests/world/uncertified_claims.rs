@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about claims that lack a certificate, and
+//! Scenarios of `testing/scenarios.txt` about claims that lack a certificate, and
 //! certificates and NEWVIEW messages built from the wrong signatures.
 
 use crate::common::*;

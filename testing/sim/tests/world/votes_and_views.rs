@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about votes, locks and view changes.
+//! Scenarios of `testing/scenarios.txt` about votes, locks and view changes.
 
 use crate::common::*;
 use outvote_adversary::{Behaviour, Liar, LiarContext};

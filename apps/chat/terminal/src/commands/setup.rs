@@ -110,7 +110,10 @@ async fn update_from_link(
 
 /// H39: tells the user what following a successor means.
 fn describe(successor: &Successor) -> String {
-    let names = successor.machine_names().iter().map(|name| escape_name(name).to_string());
+    let names = successor.machine_names().iter().enumerate().map(|(id, name)| match name.is_empty() {
+        true => format!("replica {id}"),
+        false => escape_name(name).to_string(),
+    });
     let seen = successor.seen_block.map(|seen| {
         format!("\nThis device has seen block {seen}, so something that you wrote or read is missing.")
     });
