@@ -135,6 +135,8 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     // This browser sleeps through the change.
     const address = tove.url();
     for (const page of [tove, jonas]) {
+      // A tab that nobody has used for a minute looks for proposals only after input.
+      await page.keyboard.press('Shift');
       await page.getByRole('button', { name: 'Review', exact: true }).click(SLOWLY);
       await expect(dialog(page).locator('.signs')).toHaveText(code);
       await press(page, 'Yes, the same code');
