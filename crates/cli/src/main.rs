@@ -5,7 +5,6 @@
 //! `outvote_operator::common` has the code that all commands share: output, exit codes and the
 //! selection of the directory. This crate is internal to Outvote.
 
-mod allocator;
 mod application;
 mod browser;
 mod command_line;
@@ -24,6 +23,11 @@ use outvote_operator::common::{
 use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::LazyLock;
+
+/// Replicas often free memory on a different thread than allocated it, which mimalloc does at half
+/// the cost of the system allocator.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The version, and the commit if the build script has found it.
 static VERSION: LazyLock<String> = LazyLock::new(|| {
@@ -140,7 +144,6 @@ fn main() -> ExitCode {
 }
 
 fn run() -> Result<ExitCode, failure::Failure> {
-    allocator::keep_freed_pages();
     outvote_chat::register();
     outvote_chat_terminal::mix_ups::register();
     let arguments = match parsed() {
