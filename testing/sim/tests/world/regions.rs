@@ -1,6 +1,6 @@
 //! Simulates replicas and clients in five geographic regions, to show where a request's latency
-//! comes from and what shorter response paths would save. With `--nocapture` it prints the figures
-//! of `docs/performance.md`.
+//! comes from and what shorter response paths would save. With `--nocapture` it prints the
+//! latencies.
 #![allow(clippy::print_stdout, reason = "the figures are what is wanted")]
 
 use crate::common::*;

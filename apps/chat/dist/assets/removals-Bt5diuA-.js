@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-DYv-L136.js";

@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-oR7Gt5-E.js";
