@@ -83,8 +83,8 @@ export class ApplicationCluster {
 
   /** Builds the current client, and puts it next to the page. */
   async installClient(): Promise<void> {
-    // Each cluster gets its own build, because tests run side by side. They share no output, so Vite's
-    // lock on the project would only make one of them fail.
+    // Each cluster gets its own build, because tests run side by side. They share no output, so
+    // Vite's lock on the project would only make one of them fail.
     await run(resolve(MODULES, '.bin/vite'), ['build', '--bypass-lock', '--outDir', this.path('built')], CLIENT);
     await copyFile(this.path('built/outvote-client.js'), this.path('web/outvote-client.js'));
   }

@@ -118,7 +118,7 @@ test('each request has its own salt, keeps it in a move, and is stored whole for
     all.push(...stored);
   }
   assert.equal(new Set(all.map((body) => toHex(saltIn(body) ?? assert.fail()))).size, 4);
-  // E3: the new cluster may hold one of the old requests, so each that keeps its nonce stays the same.
+  // E3: the new cluster may hold an old request, so each that keeps its nonce stays the same.
   assert.deepEqual(bodies(after).sort(), all.slice(1, 4).sort());
 });
 
