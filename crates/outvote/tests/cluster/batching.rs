@@ -328,7 +328,7 @@ async fn commands_that_trickle_in_form_growing_batches(cluster: &mut Cluster) {
         *sizes.entry(executed.request_id).or_insert(0) += 1;
     }
     let sizes: Vec<usize> = sizes.into_values().collect();
-    assert!(sizes.len() < 48 && sizes.iter().all(|size| *size <= 300 / 8), "{sizes:?}");
+    assert!(sizes.len() < 32 && sizes.iter().all(|size| *size <= 300 / 4), "{sizes:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
