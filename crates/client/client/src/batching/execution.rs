@@ -19,7 +19,7 @@ impl Client {
     /// Executes one command exactly once and returns the application's result.
     ///
     /// Commands that are waiting at the same moment, from any task or clone of this client, are
-    /// sent under one signature. The client waits for more commands only while 16 batches are in
+    /// sent under one signature. The client waits for more commands only while four batches are in
     /// flight, so a single command is as fast as with [`Client::submit`]. A command that is
     /// rejected, too large or cancelled does not affect the others.
     ///
