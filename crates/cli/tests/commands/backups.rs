@@ -103,8 +103,9 @@ fn each_damage_is_named(stage: &Stage) {
     }
 }
 
-/// Changes one byte of a file, and corrects the checksums as a forger would.
-fn forgery_is_refused(stage: &Stage, name: &str, offset: fn(&[u8]) -> usize, reason: &str) {
+/// Changes one byte of a file, and corrects the checksums as a forger would. Returns a function
+/// that undoes both.
+fn forge(stage: &Stage, name: &str, offset: fn(&[u8]) -> usize) -> impl FnOnce() {
     let path = generation(stage).join(name);
     let index_path = stage.path("backup/backup.index");
     let whole = fs::read(&path).unwrap();
@@ -115,10 +116,15 @@ fn forgery_is_refused(stage: &Stage, name: &str, offset: fn(&[u8]) -> usize, rea
     let body = index.trim_end().rsplit_once('\n').unwrap().0.replace(&checksum(&whole), &checksum(&forged));
     fs::write(&path, forged).unwrap();
     fs::write(&index_path, format!("{body}\n{}\n", Digest::of(body.as_bytes()).to_hex())).unwrap();
+    move || fs::write(path, whole).and_then(|()| fs::write(index_path, index)).unwrap()
+}
+
+fn forgery_is_refused(stage: &Stage, name: &str, offset: fn(&[u8]) -> usize, reason: &str) {
+    let undo = forge(stage, name, offset);
     fails(stage, "backup verify backup", 1, reason);
     fails(stage, "restore backup --home new --yes", 1, reason);
     assert!(!stage.path("new").exists());
-    fs::write(path, whole).and_then(|()| fs::write(index_path, index)).unwrap();
+    undo();
 }
 
 /// Finds a message's text in a snapshot. No fixed offset is always inside a value, because random

@@ -1,6 +1,6 @@
-//! Tests that a repeated backup does not write an unchanged state again.
+//! Tests that a repeated backup takes over an unchanged history, but no damaged or forged one.
 
-use super::{assert_unpacks_to, generation, json, testnet};
+use super::{assert_unpacks_to, forge, generation, json, testnet};
 use crate::PROGRAM;
 use outvote_testkit::{PATIENCE, Running, Stage, until, wait_for_quorum};
 use std::fs::{self, File};
@@ -37,11 +37,16 @@ fn a_repeated_backup_keeps_the_state_of_the_same_checkpoint_unless_it_is_damaged
     put();
     assert!(keeps_state(&stage));
 
-    let state = generation(&stage).join("state.snapshot");
-    let mut bytes = fs::read(&state).unwrap();
-    *bytes.last_mut().unwrap() ^= 1;
-    fs::write(state, bytes).unwrap();
-    json(&stage, SAVE);
+    // Each step starts with `generation`, which checks that the step before it has repaired all.
+    for name in ["state.snapshot", "blocks"] {
+        let path = generation(&stage).join(name);
+        let mut bytes = fs::read(&path).unwrap();
+        *bytes.last_mut().unwrap() ^= 1;
+        fs::write(path, bytes).unwrap();
+        json(&stage, SAVE);
+        let _undo = forge(&stage, name, |bytes| bytes.len() - 1);
+        json(&stage, SAVE);
+    }
     put();
     assert!(keeps_state(&stage));
     replica.stop();

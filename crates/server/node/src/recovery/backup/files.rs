@@ -6,7 +6,7 @@ use outvote_types::Digest;
 use outvote_util::fs::atomic_file::Draft;
 use outvote_util::os::{self, LOCK_FILE_ENDING, UnixMode as _};
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, BufWriter, ErrorKind, Read as _, Write};
+use std::io::{self, BufWriter, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
 /// The size of the pieces that a file's checksum covers one after another.
@@ -110,13 +110,12 @@ pub(super) fn copy(
     }
 }
 
-/// Returns a file's length and checksum.
-pub(super) fn measure(path: &Path, pace: Pace<'_>) -> io::Result<(u64, Digest)> {
-    let file = File::open(path)?;
+/// Returns the length and the checksum of a file's content.
+pub(super) fn measure(mut content: impl Read, pace: Pace<'_>) -> io::Result<(u64, Digest)> {
     let mut piece = Vec::new();
     let mut bytes = 0;
     let mut checksum = Digest::ZERO;
-    while (&file).take(PIECE_BYTES).read_to_end(&mut piece)? > 0 {
+    while content.by_ref().take(PIECE_BYTES).read_to_end(&mut piece)? > 0 {
         pace()?;
         bytes += piece.len() as u64;
         checksum = Digest::of_parts(&[&checksum.0, &piece]);

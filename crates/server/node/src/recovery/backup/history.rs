@@ -4,7 +4,7 @@ use super::Pace;
 use super::error::{BackupError, cannot};
 use super::files;
 use crate::replica_dir::NodeDir;
-use borsh::{BorshDeserialize, BorshSerialize};
+use borsh::{BorshDeserialize as _, BorshSerialize};
 use outvote_crypto::{CommitteeChain, Keyring, Verifier, check_certificate, check_checkpoint};
 use outvote_ledger::{Archive, BackupBase, SnapshotError, SnapshotReader, write_snapshot};
 use outvote_types::handover::origin_of;
@@ -14,7 +14,7 @@ use outvote_types::{
     Sequence, SequenceOffset, SignedHeader, SnapshotHead, decode, encode,
 };
 use std::fs::File;
-use std::io::{self, BufRead as _, BufReader, Read as _, Write};
+use std::io::{self, BufRead as _, BufReader, Read as _, Take, Write};
 use std::path::{Path, PathBuf};
 
 pub(super) const STATE: &str = "state.snapshot";
@@ -28,12 +28,18 @@ pub(super) struct Capture {
     pub(super) archive: Archive,
 }
 
+/// The encoded blocks from the start of a [`Capture`] up to `last`, in an earlier generation.
+pub(super) struct KeptBlocks {
+    pub(super) bytes: Take<BufReader<File>>,
+    pub(super) last: Sequence,
+}
+
 fn ends_epoch(lineage: &CommitteeChain, id: Digest) -> bool {
     lineage.proofs().iter().filter_map(|proof| proof.border()).any(|header| header.id() == id)
 }
 
 impl Capture {
-    fn start(&self) -> Sequence {
+    pub(super) fn start(&self) -> Sequence {
         match &self.base {
             BackupBase::Genesis => Sequence(0),
             BackupBase::Stable(state, _) | BackupBase::Own(state) => state.sequence(),
@@ -64,16 +70,23 @@ impl Capture {
         }
     }
 
+    /// Writes the file of blocks. Only those that follow `kept` are read from the archive.
     pub(super) fn write_blocks(
         &self,
         generation: &Path,
+        kept: Option<KeptBlocks>,
         (last, certificate): &(Sequence, Option<Certificate>),
         pace: Pace<'_>,
     ) -> Result<(), BackupError> {
         let path = generation.join(BLOCKS);
         files::write(&path, pace, |to| {
             write_part(to, certificate).map_err(cannot("write", &path))?;
-            for sequence in (self.start().0 + 1..=last.0).map(Sequence) {
+            let mut written = self.start();
+            if let Some(mut kept) = kept {
+                io::copy(&mut kept.bytes, to).map_err(cannot("write", &path))?;
+                written = kept.last;
+            }
+            for sequence in (written.0 + 1..=last.0).map(Sequence) {
                 let pruned = || BackupError::not_ready("the replica discarded a block before it was copied");
                 let block = self.archive.block(sequence)?.ok_or_else(pruned)?;
                 write_part(to, block.block()).map_err(cannot("write", &path))?;
@@ -119,7 +132,7 @@ impl Capture {
     }
 }
 
-fn write_part(to: &mut dyn Write, value: &impl BorshSerialize) -> io::Result<()> {
+pub(super) fn write_part(to: &mut dyn Write, value: &impl BorshSerialize) -> io::Result<()> {
     let bytes = encode(value);
     to.write_all(&u32::try_from(bytes.len()).map_err(io::Error::other)?.to_le_bytes())?;
     to.write_all(&bytes)
@@ -137,16 +150,37 @@ impl Blocks {
         let path = generation.join(BLOCKS);
         let from = BufReader::new(File::open(&path).map_err(cannot("read", &path))?);
         let mut blocks = Self { path, from };
-        let certificate = blocks.read_part()?;
+        let certificate = decode(&blocks.read_part()?).map_err(|_| blocks.invalid())?;
         Ok((blocks, certificate))
     }
 
     pub(super) fn next_block(&mut self) -> Result<Option<Block>, BackupError> {
+        self.next_part()?.map(|bytes| decode(&bytes).map_err(|_| self.invalid())).transpose()
+    }
+
+    /// Returns the next block's header. If that block comes after `verified`, this also checks its
+    /// batches against the header, which takes far longer than reading it.
+    pub(super) fn next_header(&mut self, verified: Sequence) -> Result<Option<SignedHeader>, BackupError> {
+        let Some(bytes) = self.next_part()? else { return Ok(None) };
+        let header = SignedHeader::deserialize(&mut bytes.as_slice()).map_err(|_| self.invalid())?;
+        let sequence = header.body.sequence;
+        if sequence > verified && !decode::<Block>(&bytes).is_ok_and(|block| block.is_consistent()) {
+            return Err(BackupError::damaged(&self.path, format!("has wrong contents in block {sequence}")));
+        }
+        Ok(Some(header))
+    }
+
+    /// Returns the next `length` bytes without decoding them.
+    pub(super) fn into_bytes(self, length: u64) -> Take<BufReader<File>> {
+        self.from.take(length)
+    }
+
+    fn next_part(&mut self) -> Result<Option<Vec<u8>>, BackupError> {
         let is_at_end = self.from.fill_buf().map_err(cannot("read", &self.path))?.is_empty();
         if is_at_end { Ok(None) } else { self.read_part().map(Some) }
     }
 
-    fn read_part<T: BorshDeserialize>(&mut self) -> Result<T, BackupError> {
+    fn read_part(&mut self) -> Result<Vec<u8>, BackupError> {
         let mut length = [0; 4];
         let mut bytes = Vec::new();
         let read = self.from.read_exact(&mut length).and_then(|()| {
@@ -154,7 +188,11 @@ impl Blocks {
             self.from.by_ref().take(length).read_to_end(&mut bytes)
         });
         read.map_err(cannot("read", &self.path))?;
-        decode(&bytes).map_err(|_| BackupError::damaged(&self.path, "has an invalid block"))
+        Ok(bytes)
+    }
+
+    fn invalid(&self) -> BackupError {
+        BackupError::damaged(&self.path, "has an invalid block")
     }
 }
 
@@ -174,6 +212,13 @@ fn invalid_state(path: &Path, error: &SnapshotError) -> BackupError {
     }
 }
 
+/// The parts of a generation whose bytes are known to equal those that an earlier run has verified.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Unchanged {
+    pub(super) has_state: bool,
+    pub(super) last_block: Sequence,
+}
+
 /// The end of a verified history.
 #[derive(Debug, Default)]
 pub(super) struct Proven {
@@ -184,31 +229,32 @@ pub(super) struct Proven {
 }
 
 impl Proven {
-    /// Reads the whole state and all blocks of a generation.
-    pub(super) fn verify(generation: &NodeDir, pace: Pace<'_>) -> Result<Self, BackupError> {
+    /// Verifies the signatures, the chain of headers, and all contents that are not `unchanged`.
+    pub(super) fn verify(
+        generation: &NodeDir,
+        unchanged: Unchanged,
+        pace: Pace<'_>,
+    ) -> Result<Self, BackupError> {
         let lineage = generation.lineage()?;
-        let mut proven = Self::verify_state(generation, &lineage, pace)?;
+        let mut proven = Self::verify_state(generation, &lineage, unchanged, pace)?;
         let (mut blocks, certificate) = Blocks::open(generation.root())?;
         let path = blocks.path.clone();
         let genesis = (Sequence(0), lineage.first().genesis_id());
         let mut last =
             proven.header.as_ref().map_or(genesis, |header| (header.body.sequence, header.body.id()));
-        while let Some(block) = blocks.next_block()? {
+        while let Some(signed) = blocks.next_header(unchanged.last_block)? {
             pace().map_err(cannot("read", &path))?;
-            let header = &block.header.body;
+            let header = &signed.body;
             // H9: an epoch's blocks after its final one may have certificates, but never count.
             let is_past_end = proven
                 .header
                 .as_ref()
                 .is_some_and(|parent| parent.body.is_change() && parent.body.epoch == header.epoch);
-            if (header.sequence, header.parent) != (last.0.next(), last.1)
-                || is_past_end
-                || !block.is_consistent()
-            {
+            if (header.sequence, header.parent) != (last.0.next(), last.1) || is_past_end {
                 return Err(BackupError::damaged(&path, format!("has a wrong block after block {}", last.0)));
             }
             last = (header.sequence, header.id());
-            proven.header = Some(block.header);
+            proven.header = Some(signed);
         }
         // Each block contains its parent's ID, so the proof of the last one covers them all.
         let is_committed = match &certificate {
@@ -234,6 +280,7 @@ impl Proven {
     fn verify_state(
         generation: &NodeDir,
         lineage: &CommitteeChain,
+        unchanged: Unchanged,
         pace: Pace<'_>,
     ) -> Result<Self, BackupError> {
         let path = generation.root().join(STATE);
@@ -254,7 +301,9 @@ impl Proven {
         if !is_named || !(is_signed || checkpoint.votes.is_empty()) {
             return Err(BackupError::damaged(&path, "is not signed by a quorum of this cluster"));
         }
-        while state.next_pairs().map_err(|error| invalid_state(&path, &error))?.is_some() {
+        while !unchanged.has_state
+            && state.next_pairs().map_err(|error| invalid_state(&path, &error))?.is_some()
+        {
             pace().map_err(cannot("read", &path))?;
         }
         let checkpoint = is_signed.then_some(checkpoint);

@@ -7,7 +7,7 @@ use outvote_types::Digest;
 use outvote_util::os;
 use serde::{Deserialize, Serialize};
 use std::fs::File;
-use std::io::{ErrorKind, Read as _};
+use std::io::{self, ErrorKind, Read};
 use std::path::{Component, Path, PathBuf};
 
 const INDEX: &str = "backup.index";
@@ -79,16 +79,23 @@ pub(super) struct Index {
 pub(super) struct Entry {
     /// The relative path, with `/` as the separator on every system.
     pub(super) name: PathBuf,
-    bytes: u64,
+    pub(super) bytes: u64,
     checksum: String,
 }
 
 impl Entry {
     pub(crate) fn of(generation: &Path, name: PathBuf, pace: Pace<'_>) -> Result<Self, BackupError> {
         let path = generation.join(&name);
-        let (bytes, checksum) = files::measure(&path, pace).map_err(cannot("read", &path))?;
+        let measured = File::open(&path).and_then(|file| files::measure(file, pace));
+        let (bytes, checksum) = measured.map_err(cannot("read", &path))?;
         let name = os::with_slashes(&name).map_or(name, PathBuf::from);
         Ok(Self { name, bytes, checksum: checksum.to_hex() })
+    }
+
+    /// Returns true if `content` has the file's checksum.
+    pub(super) fn matches(&self, content: impl Read, pace: Pace<'_>) -> io::Result<bool> {
+        let (_, checksum) = files::measure(content, pace)?;
+        Ok(checksum.to_hex() == self.checksum)
     }
 
     /// Returns the file's damage, as the end of a sentence about it.
@@ -98,8 +105,7 @@ impl Entry {
             if !found.is_file() || found.len() != self.bytes {
                 return Ok(Some(format!("has {} bytes instead of {}", found.len(), self.bytes)));
             }
-            let (_, checksum) = files::measure(&path, pace)?;
-            Ok((checksum.to_hex() != self.checksum).then(|| "was modified".into()))
+            Ok((!self.matches(File::open(&path)?, pace)?).then(|| "was modified".into()))
         });
         checked.or_else(|error| match error.kind() {
             ErrorKind::NotFound => Ok(Some("is missing".into())),
@@ -144,6 +150,11 @@ impl Index {
         let is_inside =
             |entry: &Entry| entry.name.components().all(|part| matches!(part, Component::Normal(_)));
         if index.files.iter().all(is_inside) { Ok(Some(index)) } else { Err(damaged()) }
+    }
+
+    /// Returns a digest of the index in hexadecimal. It covers the checksums of all files.
+    pub(super) fn digest(&self) -> String {
+        Digest::of(&serde_json::to_vec(self).unwrap_or_default()).to_hex()
     }
 
     /// Makes this generation the current one.

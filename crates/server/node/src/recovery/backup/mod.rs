@@ -3,7 +3,7 @@
 //!
 //! Each run writes a new *generation* beside the previous one, verifies it, and then replaces the
 //! index that names the current generation. All generations share one directory of blobs, and
-//! a generation takes over the state if it has not changed.
+//! a generation takes over the state and the blocks that the previous one already has.
 //!
 //! A backup contacts no peer. A running replica writes the backup itself, at low priority, and
 //! works on it for only a tenth of the time while it executes blocks.

@@ -2,7 +2,7 @@
 
 use super::blobs::{self, Listed};
 use super::error::{BackupError, Cause, cannot};
-use super::history::{BLOCKS, Blocks, Proven, STATE, open_state};
+use super::history::{BLOCKS, Blocks, Proven, STATE, Unchanged, open_state};
 use super::index::{Index, Summary, generation_name, is_backup};
 use super::staging::{Staging, copy_entry};
 use super::writer::{copy_settings, last_complete_generation};
@@ -134,7 +134,7 @@ impl Backup {
             damage.push(format!("{} {problem}", Index::path(dir).display()));
             ReplicaFile::backed_up().chain([ReplicaFile::Outcomes]).map(|file| file.path().into()).collect()
         };
-        let proven = Proven::verify(&generation, UNPACED)?;
+        let proven = Proven::verify(&generation, Unchanged::default(), UNPACED)?;
         let mut blobs = Vec::new();
         let has_list = intact.iter().any(|name| name == Path::new(blobs::LIST));
         for blob in if has_list { blobs::read_list(generation.root()) } else { blobs::find(&blob_dir) }? {

@@ -1,7 +1,8 @@
-//! Remembers a replica's last backup in `data/backup.json`, for `status` and `doctor`.
+//! Remembers a replica's last backups in `data/backup.json`, for `status`, `doctor` and the next
+//! backup.
 
 use super::error::BackupError;
-use super::index::Summary;
+use super::index::{Index, Summary};
 use super::{disk, files};
 use crate::replica_dir::NodeDir;
 use crate::text_file;
@@ -9,6 +10,9 @@ use outvote_directory::ReplicaFile;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+
+/// The number of backups that a replica recognises, so that it can use several disks in turn.
+const VERIFIED_MAX: usize = 32;
 
 /// A completed backup.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -32,6 +36,9 @@ pub struct Record {
     /// Where the disks of the completed backups were mounted.
     #[serde(default)]
     pub(super) mount_points: BTreeSet<PathBuf>,
+    /// The digests of the indexes of the last completed backups, newest first.
+    #[serde(default)]
+    verified: Vec<String>,
 }
 
 impl Record {
@@ -42,14 +49,22 @@ impl Record {
         serde_json::from_str(&text).unwrap_or_default()
     }
 
-    pub(super) fn note_success(home: &NodeDir, dir: &Path, summary: &Summary) {
+    /// Returns true if this replica has written `index`, and so has verified the files that have
+    /// its checksums. Any other index proves nothing, because a forger can correct checksums.
+    pub(super) fn has_verified(&self, index: &Index) -> bool {
+        self.verified.contains(&index.digest())
+    }
+
+    pub(super) fn note_success(home: &NodeDir, dir: &Path, index: &Index) {
         let last = LastBackup {
             dir: std::path::absolute(dir).unwrap_or_else(|_| dir.into()),
-            summary: summary.clone(),
+            summary: index.summary.clone(),
         };
-        let mut mount_points = Self::of(home).mount_points;
+        let Self { mut mount_points, mut verified, .. } = Self::of(home);
         mount_points.extend(disk::mount_point(dir).filter(|point| point.to_str().is_some()));
-        Self { last: Some(last), failure: None, mount_points }.save(home);
+        verified.insert(0, index.digest());
+        verified.truncate(VERIFIED_MAX);
+        Self { last: Some(last), failure: None, mount_points, verified }.save(home);
     }
 
     pub(super) fn note_failure(home: &NodeDir, error: &BackupError) {

@@ -2,7 +2,7 @@
 
 use super::blobs::{self, Copied, Listed};
 use super::error::{BackupError, Cause, cannot};
-use super::history::{BLOCKS, Capture, Proven, STATE};
+use super::history::{BLOCKS, Capture, Proven, STATE, Unchanged};
 use super::index::{Entry, Index, MARKER, Summary, generation_name, generation_number, is_backup};
 use super::reader::summarise;
 use super::record::Record;
@@ -94,7 +94,8 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
     };
     keep_only(current)?;
     let root = dir.join(generation_name(current));
-    let previous = previous.as_ref().map(|index| Previous { index, root: &root });
+    let verified = previous.filter(|index| Record::of(source.home).has_verified(index));
+    let previous = verified.as_ref().map(|index| Previous { index, root: &root });
     let (index, posted) =
         fill(&source, capture, previous, dir, current.wrapping_add(1)).inspect_err(|error| {
             let _ = keep_only(current);
@@ -107,7 +108,7 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
     keep_only(index.generation)?;
     // A damaged blob that could not be replaced stays, because it may be the last copy.
     blobs::remove_others(&dir.join(DIRECTORY_NAME), &posted)?;
-    Record::note_success(source.home, dir, &index.summary);
+    Record::note_success(source.home, dir, &index);
     Ok(index.summary)
 }
 
@@ -145,7 +146,12 @@ fn fill(
     files::create_dir(target.root())?;
     files::create_dir(&blob_dir)?;
     let end = capture.end(&*home.lineage()?)?;
-    capture.write_blocks(target.root(), &end, if source.discards_blocks { UNPACED } else { pace })?;
+    let block_pace = if source.discards_blocks { UNPACED } else { pace };
+    let extended =
+        previous.and_then(|previous| previous.extend_blocks(&capture, &end, target.root(), block_pace));
+    if extended.is_none() {
+        capture.write_blocks(target.root(), None, &end, block_pace)?;
+    }
     // The committees are copied after the capture, so they cover all of its blocks.
     let mut names = copy_settings(home.root(), target.root(), pace)?;
     client_keys::copy(home.root(), target.root(), pace, &mut names)?;
@@ -153,7 +159,7 @@ fn fill(
     if end.0 < target.lineage()?.base().sequence {
         return Err(BackupError::not_ready("the replica has not caught up with the last membership change"));
     }
-    names.extend([BLOCKS, blobs::LIST].map(PathBuf::from));
+    names.extend(extended.is_none().then(|| PathBuf::from(BLOCKS)));
     let linked_state =
         previous.map_or(Ok(None), |previous| previous.link_state(&capture, target.root(), pace))?;
     if linked_state.is_none() {
@@ -161,8 +167,18 @@ fn fill(
     }
     // The database cannot reclaim space while the captured state exists.
     drop(capture);
+    let unchanged = Unchanged {
+        has_state: linked_state.is_some(),
+        last_block: extended.as_ref().map_or(Sequence(0), |blocks| blocks.last_kept),
+    };
+    // The next run relies on these checksums, so they must not cover damage that came after the
+    // verification.
+    let entries = names.into_iter().map(|name| Entry::of(target.root(), name, pace));
+    let mut entries = entries.collect::<Result<Vec<_>, _>>()?;
+    entries.extend(linked_state);
+    entries.extend(extended.map(|blocks| blocks.entry));
     // A replica with a damaged database must not replace a good backup.
-    let proven = Proven::verify(&target, pace).map_err(|error| match error.cause() {
+    let proven = Proven::verify(&target, unchanged, pace).map_err(|error| match error.cause() {
         Cause::Damaged => BackupError::new(
             Cause::Failed,
             format!("the new backup was discarded, because it does not verify. Check both disks ({error})"),
@@ -184,15 +200,14 @@ fn fill(
         listed.extend((copied != Copied::Missing).then_some(blob));
     }
     files::write_bytes(&target.root().join(blobs::LIST), &encode(&listed))?;
+    entries.push(Entry::of(target.root(), blobs::LIST.into(), pace)?);
 
     read_key(&target.link_key(), KeyRole::Link)?;
     let key = read_key(&target.consensus_key(), KeyRole::Consensus)?.public_key().to_hex();
     let own =
         Summary { key, taken_us, repaired_blobs, missing_blobs: total - listed.len(), ..Summary::default() };
     let summary = summarise(&target, &proven, &listed, own)?;
-    let files =
-        names.into_iter().map(|name| Entry::of(target.root(), name, pace)).chain(linked_state.map(Ok));
-    Ok((Index { generation, summary, files: files.collect::<Result<_, _>>()? }, posted))
+    Ok((Index { generation, summary, files: entries }, posted))
 }
 
 /// Reads a copied key. Its file system may have neither owners nor permissions.
