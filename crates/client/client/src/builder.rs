@@ -9,6 +9,7 @@ use crate::driver::Driver;
 use crate::error::ClientError;
 use crate::latest_committee::LatestCommittee;
 use crate::link;
+use crate::random::random_bytes;
 use outvote_crypto::Verifier;
 use outvote_session::{ClientConfig, CommitteeFile, Pool, SessionKey};
 use outvote_transport::{Connector, Transport};
@@ -213,7 +214,7 @@ impl ClientBuilder {
         let tunables = session.map_or(tunables, |key| tunables.seeded_by(&key));
         let mut pool = Pool::new(&file.committee, Arc::new(Verifier::default()), tunables)?;
         pool.record_seen(seen);
-        pool.set_salt_seed(salt_seed());
+        pool.set_salt_seed(random_bytes());
         let (commands, command_receiver) = mpsc::unbounded_channel();
         let events = link::serve_all(&file, &connector);
         let committees = CommitteeHistory::new(file, connector);
@@ -226,14 +227,6 @@ impl ClientBuilder {
         client.signer = identity.as_ref().map(|(signer, _)| Signer::of(signer));
         Ok(Starting { client, identity })
     }
-}
-
-/// R16: returns a secret seed. It has no fallback, because a guessable one would expose requests.
-#[expect(clippy::expect_used, reason = "TLS and Tokio cannot run without randomness either")]
-fn salt_seed() -> [u8; 32] {
-    let mut seed = [0; 32];
-    getrandom::fill(&mut seed).expect("the operating system provides random bytes");
-    seed
 }
 
 impl Client {

@@ -9,6 +9,7 @@
 
 mod discovery;
 mod error;
+mod random;
 
 mod command;
 mod first_contact;

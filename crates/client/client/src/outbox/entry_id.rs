@@ -1,5 +1,6 @@
 //! The ID of a stored request, which also decides how the request is salted (R13).
 
+use crate::random::random_bytes;
 use outvote_types::SALT_BYTES;
 use serde::{Deserialize, Serialize};
 
@@ -19,11 +20,8 @@ pub(crate) enum EntryId {
 }
 
 impl EntryId {
-    #[expect(clippy::expect_used, reason = "TLS and Tokio cannot run without randomness either")]
     pub(super) fn random() -> Self {
-        let mut salt = [0; SALT_BYTES];
-        getrandom::fill(&mut salt).expect("the operating system provides random bytes");
-        Self::Salt(salt)
+        Self::Salt(random_bytes())
     }
 
     /// Returns the salt of the request's body.
