@@ -4,7 +4,7 @@ use crate::common::command_advice::with_commands;
 use crate::common::failure::Failure;
 use crate::common::program_name::with_program_name;
 use clap::ValueEnum;
-use outvote_text::escape_lines;
+use outvote_text::{escape_lines, escape_name};
 use outvote_util::os;
 use serde::Serialize;
 use std::fs::File;
@@ -54,6 +54,12 @@ pub fn json<T: Serialize>(value: &T) -> Result<String, Failure> {
         }
     }
     Ok(escaped)
+}
+
+/// Formats the name of the machine that runs replica `id`, or that number if it has no name.
+#[must_use]
+pub fn machine_label(id: usize, name: &str) -> String {
+    if name.is_empty() { format!("replica {id}") } else { escape_name(name).into_owned() }
 }
 
 /// Prints a line to stdout. A broken pipe, as caused by `head`, is not an error.

@@ -21,7 +21,9 @@
 #[doc(inline)]
 pub use crate::{
     common::files::replace as replace_file,
-    common::output::{Output, claim_stdout, confirm, json, line, note, redirect_notes, try_line},
+    common::output::{
+        Output, claim_stdout, confirm, json, line, machine_label, note, redirect_notes, try_line,
+    },
     common::progress::bar,
     common::time_format::minute,
     process::END_OF_INPUT,

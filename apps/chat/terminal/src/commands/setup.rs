@@ -4,13 +4,12 @@ use super::invitations;
 use crate::error::CommandError;
 use crate::home::{JOINED_HOME, client_home};
 use outvote::NodeDir;
-use outvote_chat::terminal::escape_name;
 use outvote_chat_client::rooms::{
     accept_successor, check_has_quorum, check_same_chat, consent_needed, describe_signer, find_successor,
     install_committee, is_link_newer, locator_in, parse_link, refresh_committee,
 };
 use outvote_operator::unstable::commands::{Failure, HomeDir};
-use outvote_operator::unstable::console::{confirm, minute, note};
+use outvote_operator::unstable::console::{confirm, machine_label, minute, note};
 use outvote_operator::unstable::links::{LinkRoutes, RelayOptions};
 use outvote_sdk::unstable::directory::Successor;
 use std::path::PathBuf;
@@ -110,10 +109,7 @@ async fn update_from_link(
 
 /// H39: tells the user what following a successor means.
 fn describe(successor: &Successor) -> String {
-    let names = successor.machine_names().iter().enumerate().map(|(id, name)| match name.is_empty() {
-        true => format!("replica {id}"),
-        false => escape_name(name).to_string(),
-    });
+    let names = successor.machine_names().iter().enumerate().map(|(id, name)| machine_label(id, name));
     let seen = successor.seen_block.map(|seen| {
         format!("\nThis device has seen block {seen}, so something that you wrote or read is missing.")
     });

@@ -33,6 +33,17 @@ pub(super) fn default_name() -> Option<String> {
         .and_then(|user| machine_name(&user).ok())
 }
 
+/// Records a member's address and name from its committee file, unless the directory has its own.
+/// Only that file has a name which the cluster's creator took from a file name or typed in.
+fn note_missing(home: &NodeDir, address: &str, http: &str, name: &str) -> Result<(), Failure> {
+    match home.saved_address() {
+        Some((address, http, saved)) if saved.is_empty() => home.note_address(&address, &http, name)?,
+        None if !home.has_address() => home.note_address(address, http, name)?,
+        _ => {}
+    }
+    Ok(())
+}
+
 pub(super) struct ReplicaDir {
     pub(super) home: NodeDir,
     /// The replica's public keys.
@@ -70,11 +81,9 @@ impl ReplicaDir {
         let dir = ClientDir::of_replica(&options.home);
         let own = public_keys(&home.keys()?);
         let file = dir.committee()?;
-        if let Some(id) = file.committee.members.iter().position(|member| *member == own)
-            && !home.has_address()
-        {
+        if let Some(id) = file.committee.members.iter().position(|member| *member == own) {
             let entry = |all: &[String]| all.get(id).cloned().unwrap_or_default();
-            home.note_address(&entry(&file.addresses), &entry(&file.http), &entry(&dir.machine_names()))?;
+            note_missing(&home, &entry(&file.addresses), &entry(&file.http), &entry(&dir.machine_names()))?;
         }
         Self::open_or_create(options)
     }
@@ -284,5 +293,27 @@ impl ReplicaDir {
     /// Returns true if another process runs this directory's replica.
     pub(super) fn is_replica_running(&self) -> Result<bool, Failure> {
         Ok(runtime()?.block_on(Operator::link_key_at(&self.local_address()?)) == Some(self.own.link_key))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{NodeDir, note_missing};
+
+    #[test]
+    fn a_survivor_takes_from_its_committee_only_the_values_that_it_lacks() {
+        let folder = tempfile::tempdir().unwrap();
+        let home = NodeDir::new(folder.path());
+        std::fs::create_dir_all(home.config().parent().unwrap()).unwrap();
+        let noted = || {
+            note_missing(&home, "listed:1", "listed:2", "ada").unwrap();
+            let (address, http, name) = home.saved_address().unwrap();
+            [address, http, name]
+        };
+        assert_eq!(noted(), ["listed:1", "listed:2", "ada"]);
+        home.note_address("own:1", "own:2", "").unwrap();
+        assert_eq!(noted(), ["own:1", "own:2", "ada"]);
+        home.note_address("own:1", "own:2", "ben").unwrap();
+        assert_eq!(noted(), ["own:1", "own:2", "ben"]);
     }
 }

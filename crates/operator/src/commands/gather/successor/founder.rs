@@ -13,7 +13,7 @@ use crate::cluster_dir::random_bytes;
 use crate::commands::restore::backup::advise_users;
 use crate::common::connection::multi_thread_runtime;
 use crate::common::failure::Failure;
-use crate::common::output::{Output, note};
+use crate::common::output::{Output, machine_label, note};
 use crate::hooks::Hooks;
 use outvote::NodeDir;
 use outvote::committee::{Member, MemberEntry};
@@ -68,10 +68,7 @@ impl Gather {
             .into_iter()
             .chain(std::iter::repeat(String::new()));
         let members = history.replica.committee().members.iter().copied().zip(names).enumerate();
-        let named = members.map(|(id, (member, name))| match name.is_empty() {
-            true => (member, format!("replica {id}")),
-            false => (member, display_name(&name)),
-        });
+        let named = members.map(|(id, (member, name))| (member, machine_label(id, &name)));
         let others = named.filter(|(member, _)| *member != dir.own).collect();
         let founder =
             Founder { options: &self, terminal: &terminal, dir, history, others, offers: Vec::new() };
