@@ -183,15 +183,8 @@ impl ChatSession {
         author: Option<&KeyPair>,
         operation: &ChatOperation,
     ) -> Result<(Sent, RequestId), Error> {
-        // G37: the rules store these operations with their author's signature.
-        let needs_author = matches!(
-            operation,
-            ChatOperation::SetDevices { .. }
-                | ChatOperation::SetEncryptionKey { .. }
-                | ChatOperation::Admit { .. }
-        );
-        let device = (needs_author && author.is_none()).then(|| self.identity()).transpose()?;
-        let author = author.or(device.as_ref().map(|device| &*device.keys));
+        let device = if author.is_none() { self.default_author(operation)? } else { None };
+        let author = author.or(device.as_deref());
         let payload = operation.encode();
         let ready = Box::pin(self.wait_until_writable());
         let finished = self.sender()?.submit_by(author, payload.clone(), ready).await.and_then(settled);
@@ -199,6 +192,11 @@ impl ChatSession {
         let answer = committed.answer().ok_or_else(unexpected_response)?;
         let answer = parse_answer(answer).map_err(|error| self.explain(error))?;
         Ok((Sent { answer, sequence: committed.sequence, payload }, request_id))
+    }
+
+    /// G37: returns this device's key if the operation needs an author's signature.
+    fn default_author(&self, operation: &ChatOperation) -> Result<Option<Arc<KeyPair>>, Error> {
+        Ok(if operation.needs_author_signature() { Some(self.identity()?.keys) } else { None })
     }
 
     /// Replaces the keys in a rejection with the names that they were resolved from, and adds the

@@ -422,6 +422,22 @@ impl ChatOperation {
         matches!(bytes, [29, ..])
     }
 
+    /// G37: returns true if the rules store the operation with its author's own signature, for
+    /// clients to verify. The request's signature cannot replace that one.
+    // The rules depend on this, so the result for an existing operation must never change.
+    #[must_use]
+    pub fn needs_author_signature(&self) -> bool {
+        match self {
+            Self::SetDevices { .. } | Self::SetEncryptionKey { .. } | Self::Admit { .. } => true,
+            // Only a link to an encrypted room has these fields.
+            Self::CreateTicket { opens: Opens::Room { previous, first_key, .. }, .. } => {
+                *previous != Digest::ZERO || *first_key != 0
+            }
+            Self::RedeemTicket { previous, .. } => *previous != Digest::ZERO,
+            _ => false,
+        }
+    }
+
     /// Returns the room that the operation names, if any.
     #[must_use]
     pub fn room(&self) -> Option<&str> {
