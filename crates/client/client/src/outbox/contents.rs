@@ -68,7 +68,8 @@ pub(crate) struct Contents {
     /// The session's public key in hexadecimal. Older versions omit it.
     #[serde(default)]
     pub(crate) session: String,
-    /// The total number of requests ever stored.
+    /// The total number of requests ever stored. Releases before 0.2 cannot read a file without
+    /// it, and use it as a request's ID if they get no random number.
     pub(crate) entries: u64,
     /// The next nonce according to the latest outcome. All lower nonces are used.
     next: u64,
