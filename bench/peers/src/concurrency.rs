@@ -105,17 +105,6 @@ pub struct ConcurrencyRow {
     pub goal: Option<f64>,
 }
 
-impl ConcurrencyRow {
-    /// Returns true for the levels between a single client and saturation.
-    pub(crate) fn is_intermediate(&self) -> bool {
-        let has_several_clients =
-            |step: &ConcurrencyLevel| matches!(step.outvote, Workload::Writes { clients: 2.., in_flight: 1 });
-        STEPS
-            .iter()
-            .any(|step| step.words == self.clients && step.system == EACH && has_several_clients(step))
-    }
-}
-
 /// Builds one row for each concurrency level at which either system was measured.
 #[must_use]
 pub fn concurrency_rows(results: &Results, shares: &[u16]) -> Vec<ConcurrencyRow> {

@@ -7,7 +7,7 @@ use crate::systems::names::{COMETBFT_TUNED, COMMONWARE, EACH, FEDERATED, OPENRAF
 use crate::workload::{Load, Workload};
 use serde::Serialize;
 
-/// The systems in the plot. Batching by hand is left out, because its latency would omit the time
+/// The systems in the table. Batching by hand is left out, because its latency would omit the time
 /// in which a batch fills up.
 pub(crate) const SYSTEMS: [&str; 7] =
     [EACH, SHARED, FEDERATED, REFERENCE, OPENRAFT, COMETBFT_TUNED, COMMONWARE];

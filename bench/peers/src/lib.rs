@@ -41,7 +41,6 @@ pub mod growing_data;
 pub mod latency;
 pub mod reads;
 
-mod latency_plot;
 pub mod page;
 mod plots;
 pub mod report;

@@ -14,7 +14,8 @@ const ENDED_BY_SIGNAL: u8 = 130;
 
 /// Benchmarks Outvote and alternative systems in one run.
 ///
-/// Without a table option, it measures `--goals`, `--systems` and `--latency`.
+/// Without a table option, it measures `--goals`, `--systems` and `--latency`. It prints every
+/// table, and writes those of `--systems`, `--reads` and `--growing-data` into the documentation.
 #[derive(Debug, Parser)]
 // `cargo xtask` passes the paths first, so that a user's options can replace them.
 #[command(args_override_self = true)]
@@ -169,8 +170,9 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     if report.rows.is_empty() {
         return Err(PeerError::Nothing(folder.into()));
     }
-    if let Some(docs) = arguments.docs.as_deref().filter(|_| may_update_page(arguments)) {
-        page::write(&report, docs)?;
+    if let Some(docs) = arguments.docs.as_deref().filter(|_| may_update_page(arguments))
+        && page::write(&report, docs)?
+    {
         print_line(&format!("wrote {}", docs.join("performance.md").display()));
     }
     if is_whole {

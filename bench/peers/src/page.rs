@@ -11,45 +11,23 @@ use crate::report::{PeersReport, Row, Skipped};
 use crate::results::THROUGHPUT;
 use crate::systems::System;
 use crate::workload::{Load, machine};
-use crate::{latency_plot, summaries};
+use crate::{summaries, tables};
 use outvote_bench::document::{cell, group_digits, replace_section, wrap_text};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// The marker before the table of ratios, which `--goals` measures.
-pub const GOALS_BEGIN: &str = "<!-- goals: written by `cargo xtask bench peers` -->";
-/// The marker after the table of ratios.
-pub const GOALS_END: &str = "<!-- goals: end -->";
-/// The marker before the latency plot.
-pub const LATENCY_BEGIN: &str = "<!-- latency: written by `cargo xtask bench peers` -->";
-/// The marker after the latency plot.
-pub const LATENCY_END: &str = "<!-- latency: end -->";
-/// The marker before the concurrency table.
-pub const LADDER_BEGIN: &str = "<!-- ladder: written by `cargo xtask bench peers` -->";
-/// The marker after the concurrency table.
-pub const LADDER_END: &str = "<!-- ladder: end -->";
 /// The marker before the table of reads.
-pub const READS_BEGIN: &str = "<!-- reads: written by `cargo xtask bench peers` -->";
+const READS_BEGIN: &str = "<!-- reads: written by `cargo xtask bench peers` -->";
 /// The marker after the table of reads.
-pub const READS_END: &str = "<!-- reads: end -->";
+const READS_END: &str = "<!-- reads: end -->";
 /// The marker before the table of growing data.
-pub const GROWING_DATA_BEGIN: &str = "<!-- growing data: written by `cargo xtask bench peers` -->";
+const GROWING_DATA_BEGIN: &str = "<!-- growing data: written by `cargo xtask bench peers` -->";
 /// The marker after the table of growing data.
-pub const GROWING_DATA_END: &str = "<!-- growing data: end -->";
+const GROWING_DATA_END: &str = "<!-- growing data: end -->";
 /// The marker before the table of systems.
 pub const BEGIN: &str = "<!-- peers: what stands from here is written by `cargo xtask bench peers` -->";
 /// The marker after the table of systems.
 pub const END: &str = "<!-- peers: end -->";
-
-const RATIOS_INTRODUCTION: &str = "These ratios are for four replicas in Byzantine mode. In the table's \
-                                   first row, Outvote's clients automatically combine several operations \
-                                   under one signature. In the other rows, they sign each operation \
-                                   separately.";
-
-const LATENCY_INTRODUCTION: &str = "Clients send writes at a fixed rate, the *offered load*, on one shared \
-    machine. We measure each write's latency from the time at which it was due to be sent. If any write \
-    fails, the round counts as overloaded. Both axes of the chart are logarithmic. Each vertical line runs \
-    from the lowest to the highest p99 among the rounds.";
 
 const SETTINGS_INTRODUCTION: &str = "Each round measures the systems in a new random order. Outvote runs \
     with its defaults. For the other systems we try several configurations, and report the best result in \
@@ -63,42 +41,58 @@ const GAPS_INTRODUCTION: &str =
 /// Replaces the description of a run that the table of systems already describes.
 const SAME_RUN: &str = "Measured in the same run as [the table of systems](#comparison-with-other-systems).";
 
-/// Returns the markers around a table's section.
-#[must_use]
-pub const fn markers(table: Table) -> (&'static str, &'static str) {
-    match table {
-        Table::Goals => (GOALS_BEGIN, GOALS_END),
-        Table::Systems => (BEGIN, END),
-        Table::Latency => (LATENCY_BEGIN, LATENCY_END),
-        Table::Ladder => (LADDER_BEGIN, LADDER_END),
-        Table::Reads => (READS_BEGIN, READS_END),
-        Table::GrowingData => (GROWING_DATA_BEGIN, GROWING_DATA_END),
+/// The sections of the page. The report's other tables appear only on the terminal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Section {
+    /// The table of systems, which describes their settings.
+    Systems,
+    /// The table of growing data.
+    GrowingData,
+    /// The table of reads.
+    Reads,
+}
+
+impl Section {
+    /// All sections, in the page's order.
+    pub const ALL: [Self; 3] = [Self::Systems, Self::GrowingData, Self::Reads];
+
+    /// Returns the markers around the section.
+    #[must_use]
+    pub const fn markers(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Systems => (BEGIN, END),
+            Self::GrowingData => (GROWING_DATA_BEGIN, GROWING_DATA_END),
+            Self::Reads => (READS_BEGIN, READS_END),
+        }
+    }
+
+    const fn table(self) -> Table {
+        match self {
+            Self::Systems => Table::Systems,
+            Self::GrowingData => Table::GrowingData,
+            Self::Reads => Table::Reads,
+        }
     }
 }
 
-/// Formats a table's section, without its markers.
+/// Formats a section, without its markers.
 #[must_use]
-pub fn section(report: &PeersReport, table: Table) -> String {
-    let loads = report.plan.loads(&[table], &report.samples);
+pub fn section(report: &PeersReport, which: Section) -> String {
+    let loads = report.plan.loads(&[which.table()], &report.samples);
     let paragraph = |words: &str| wrap_text(words, "") + "\n";
-    let figures = summaries::format(report, table);
-    let images = drawings(report, table)
+    let figures = match which {
+        Section::Systems => summaries::systems(report),
+        Section::GrowingData => tables::growing_data(report),
+        Section::Reads => summaries::reads(report),
+    };
+    let images = drawings(report, which)
         .into_iter()
         .map(|(file, title, _)| format!("![{title}](performance/{file}.svg)\n"));
-    let mut blocks: Vec<String> = match table {
-        Table::Goals => {
-            vec!["## Ratios to other systems\n".into(), paragraph(RATIOS_INTRODUCTION), figures]
-        }
-        Table::Latency => {
-            let start = ["## Latency against offered load\n".into(), paragraph(LATENCY_INTRODUCTION)];
-            start.into_iter().chain(images).chain([figures]).collect()
-        }
-        _ => [figures].into_iter().chain(images).collect(),
-    };
+    let mut blocks: Vec<String> = [figures].into_iter().chain(images).collect();
     blocks.push(paragraph(&method(report)));
-    let details = format!("{} {}", cpu_limits(report, table), best_settings(report, &loads));
+    let details = format!("{} {}", cpu_limits(report, which), best_settings(report, &loads));
     blocks.push(paragraph(details.trim()));
-    if table == Table::Systems {
+    if which == Section::Systems {
         blocks.extend([paragraph(SETTINGS_INTRODUCTION), settings(report, &loads)]);
     }
     blocks.push(gaps(report, &loads));
@@ -138,16 +132,10 @@ fn versions(report: &PeersReport) -> String {
     if systems.is_empty() { String::new() } else { format!(" Versions: {}.", systems.join(", ")) }
 }
 
-/// Returns a sentence about the equal CPU limits, if the table needs one.
-fn cpu_limits(report: &PeersReport, table: Table) -> String {
-    let shares: Vec<String> = report.shares.iter().map(|percent| format!("{percent} %")).collect();
-    match table {
-        Table::Latency | Table::Ladder | Table::GrowingData => String::new(),
-        _ if shares.is_empty() => "Equal CPU limits were not measured.".to_owned(),
-        Table::Goals => format!("Equal CPU limits give each replica {} of a core.", shares.join(" or ")),
-        // These tables name the limit themselves.
-        Table::Systems | Table::Reads => String::new(),
-    }
+/// Returns a sentence if the section lacks its figures for equal CPU limits.
+fn cpu_limits(report: &PeersReport, which: Section) -> &'static str {
+    let are_missing = which != Section::GrowingData && report.shares.is_empty();
+    if are_missing { "Equal CPU limits were not measured." } else { "" }
 }
 
 /// Returns each system that was measured, with its row and the best setting for each of its loads.
@@ -254,22 +242,17 @@ const BAR_CHARTS: [BarChart; 3] = [
 ];
 
 /// Returns each chart's file name, title and SVG source.
-fn drawings(report: &PeersReport, table: Table) -> Vec<(&'static str, &'static str, String)> {
-    let machines = || report.plan.machines().into_iter();
-    match table {
-        Table::Goals | Table::Ladder | Table::GrowingData => Vec::new(),
-        Table::Latency => {
-            let title = "p99 latency against offered load (lower and further right is better)";
-            vec![("peers-latency", title, latency_plot::draw(report, title))]
-        }
-        Table::Systems => BAR_CHARTS.map(|chart| (chart.file, chart.title, bars(report, &chart))).into(),
-        Table::Reads => {
+fn drawings(report: &PeersReport, which: Section) -> Vec<(&'static str, &'static str, String)> {
+    match which {
+        Section::Systems => BAR_CHARTS.map(|chart| (chart.file, chart.title, bars(report, &chart))).into(),
+        Section::GrowingData => Vec::new(),
+        Section::Reads => {
             let title = "Reads relative to etcd (more is better)";
             let both = |share| {
                 ["read_latest by linearizable", "read by serializable"]
                     .map(|reads| format!("{reads}, {}", machine(share)))
             };
-            let legend: Vec<String> = machines().flat_map(both).collect();
+            let legend: Vec<String> = report.plan.machines().into_iter().flat_map(both).collect();
             vec![("peers-reads", title, ratios(title, &legend, &read_groups(report)))]
         }
     }
@@ -313,12 +296,17 @@ fn without_references(page: &str) -> String {
     run_of_systems(page).map_or_else(|| page.to_owned(), |run| page.replace(SAME_RUN, run))
 }
 
-/// Writes the sections into `performance.md`, and their charts beside it. A table is left out if
-/// the page has no marker for it.
+/// Writes the sections that the run has measured into `performance.md`, and their charts beside it.
+/// Returns false, without touching any file, if the run has measured none of them.
 ///
 /// # Errors
-/// Fails if a file cannot be read or written, or a section lacks its closing marker.
-pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
+/// Fails if a file cannot be read or written, or the page lacks a section's markers.
+pub fn write(report: &PeersReport, docs: &Path) -> Result<bool, PeerError> {
+    let is_measured = |which: &Section| report.plan.tables.contains(&which.table());
+    let sections: Vec<Section> = Section::ALL.into_iter().filter(is_measured).collect();
+    if sections.is_empty() {
+        return Ok(false);
+    }
     let failed = |path: &Path| {
         let path = path.to_path_buf();
         move |source| PeerError::File { path, source }
@@ -326,16 +314,14 @@ pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
     let path = docs.join("performance.md");
     let folder = docs.join("performance");
     let mut page = without_references(&std::fs::read_to_string(&path).map_err(failed(&path))?);
-    let mut tables = report.plan.tables.clone();
-    tables.retain(|table| page.contains(markers(*table).0));
-    for table in &tables {
-        page = replace_section(&page, markers(*table), &section(report, *table), &path)?;
+    for which in &sections {
+        page = replace_section(&page, which.markers(), &section(report, *which), &path)?;
     }
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;
     std::fs::write(&path, with_references(&page)).map_err(failed(&path))?;
-    for (file, _, drawing) in tables.iter().flat_map(|table| drawings(report, *table)) {
+    for (file, _, drawing) in sections.iter().flat_map(|which| drawings(report, *which)) {
         let path = folder.join(format!("{file}.svg"));
         std::fs::write(&path, drawing).map_err(failed(&path))?;
     }
-    Ok(())
+    Ok(true)
 }

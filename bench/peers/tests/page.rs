@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a helper of tests may panic like a test")]
 
 use outvote_bench::document::replace_section;
-use outvote_peers::page::{BEGIN, END, markers, section, write};
+use outvote_peers::page::{BEGIN, END, Section, section, write};
 use outvote_peers::report::{PeersReport, Skipped};
 use outvote_peers::results::Sample;
 use outvote_peers::statistics::{Measurement, Milliseconds};
@@ -61,20 +61,21 @@ fn report() -> PeersReport {
     report_of(&plan())
 }
 
-/// Returns a table's section with each run of white space replaced by one space.
-fn words_of(report: &PeersReport, table: Table) -> String {
-    section(report, table).split_whitespace().collect::<Vec<_>>().join(" ")
+/// Returns a section with each run of white space replaced by one space.
+fn words_of(report: &PeersReport, which: Section) -> String {
+    section(report, which).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Creates a page that has only the markers.
 fn create_page(docs: &Path) {
-    let empty: String = TABLES.map(markers).map(|(begin, end)| format!("{begin}\n{end}\n")).concat();
+    let empty: String =
+        Section::ALL.map(Section::markers).map(|(begin, end)| format!("{begin}\n{end}\n")).concat();
     std::fs::write(docs.join("performance.md"), empty).unwrap();
 }
 
 #[test]
 fn each_row_says_what_it_switches_off() {
-    let text = section(&report(), Table::Systems);
+    let text = section(&report(), Section::Systems);
     let line = |system: &str| text.lines().find(|line| line.starts_with(&format!("| {system}"))).unwrap();
     assert!(line("Outvote, byzantine").contains("| nothing |"), "{text}");
     assert!(line("Outvote, federated").contains("| checked answers, liars |"), "{text}");
@@ -93,9 +94,8 @@ fn the_terminal_shows_goals_next_to_the_measurements() {
 }
 
 #[test]
-fn the_manual_shows_ratios_without_goals_or_dates() {
-    let text = TABLES.map(|table| words_of(&report(), table)).join(" ");
-    assert!(text.contains("relative to commonware | 1.00 | |"), "{text}");
+fn the_manual_shows_no_goals_or_dates() {
+    let text = Section::ALL.map(|which| words_of(&report(), which)).join(" ");
     for words in ["goal", "missed", "2026-01"] {
         assert!(!text.contains(words), "{words} in {text}");
     }
@@ -103,10 +103,7 @@ fn the_manual_shows_ratios_without_goals_or_dates() {
 
 #[test]
 fn the_manual_omits_loads_that_another_table_shows() {
-    let ladder = section(&report(), Table::Ladder);
-    let rows: Vec<&str> = ladder.lines().filter(|line| line.starts_with('|')).skip(2).collect();
-    assert_eq!(rows, ["| 16 | 1.00 |", "| 64 | 1.00 |", "| 256 | 1.00 |"]);
-    let systems = section(&report(), Table::Systems);
+    let systems = section(&report(), Section::Systems);
     assert!(systems.contains("| 40 % of a core each | writes a second |"), "{systems}");
     assert_eq!(systems.matches("| CometBFT (4), tuned |").count(), 1, "{systems}");
 }
@@ -157,16 +154,15 @@ fn a_system_with_several_variants_has_its_version_listed_once() {
     let mut row = report.rows.iter().find(|row| row.name == "cometbft-tuned").unwrap().clone();
     row.name = "cometbft";
     report.rows.push(row);
-    let text = words_of(&report, Table::Systems);
+    let text = words_of(&report, Section::Systems);
     assert!(text.contains("`cometbft-tuned` (`direct`)"), "{text}");
     assert_eq!(["CometBFT 1.2.3", "Outvote 1.2.3"].map(|version| text.matches(version).count()), [1, 1]);
 }
 
 #[test]
 fn a_section_names_its_rounds_and_the_settings_that_won() {
-    let text = words_of(&report(), Table::Latency);
+    let text = words_of(&report(), Section::Systems);
     for words in [
-        "| etcd (3) | 1,000: 2.00 / 20; 6,000: 2.00 / 20;",
         "Measured by `cargo xtask bench peers` on 2 cores: medians of 3 rounds of 10 s",
         "etcd 1.2.3",
         "`etcd-3` (`tuned`)",
@@ -186,29 +182,29 @@ fn tables_refer_to_the_run_of_the_table_of_systems_until_that_is_measured_again(
     };
     let mut report = report();
     let page = page_after(&report);
-    // Four tables come after the table of systems on this page.
-    assert_eq!(page.matches("Measured in the same run").count(), 4, "{page}");
+    // Two tables come after the table of systems on this page.
+    assert_eq!(page.matches("Measured in the same run").count(), 2, "{page}");
     assert_eq!(page_after(&report), page);
 
     report.plan.tables = vec![Table::Systems];
     report.host = "other-machine".to_owned();
     let page = page_after(&report);
-    assert_eq!(page.matches("Measured by").count(), 6, "{page}");
+    assert_eq!(page.matches("Measured by").count(), 3, "{page}");
     assert_eq!(page.matches("other-machine").count(), 1, "{page}");
 }
 
 #[test]
 fn only_the_table_of_systems_describes_the_settings() {
-    for table in TABLES {
-        let text = words_of(&report(), table);
+    for which in Section::ALL {
+        let text = words_of(&report(), which);
         let is_described = text.contains("`one-thread`: like `tuned`, with `GOMAXPROCS=1`");
-        assert_eq!([is_described, text.contains("GOMAXPROCS")], [table == Table::Systems; 2], "{text}");
+        assert_eq!([is_described, text.contains("GOMAXPROCS")], [which == Section::Systems; 2], "{text}");
     }
 }
 
 #[test]
 fn a_skipped_measurement_is_listed_with_its_reason() {
-    let text = words_of(&report_of(&Plan { rounds: 4, is_quick: true, ..plan() }), Table::Systems);
+    let text = words_of(&report_of(&Plan { rounds: 4, is_quick: true, ..plan() }), Section::Systems);
     assert!(text.contains("- `cometbft`: go: no Go \\| here"), "{text}");
     assert!(text.contains("- `etcd-3`, one shared machine, saturated: only 3 of 4 rounds"), "{text}");
     assert!(text.contains("A quick run"), "{text}");
@@ -250,7 +246,7 @@ fn every_chart_in_the_section_is_written() {
     }
     let images = page.lines().filter(|line| line.starts_with("!["));
     let shown: Vec<&str> = images.filter_map(|line| line.split_once("](")?.1.strip_suffix(')')).collect();
-    assert_eq!(shown.len(), 5, "{page}");
+    assert_eq!(shown.len(), 4, "{page}");
     for drawing in shown {
         assert!(std::fs::read_to_string(docs.path().join(drawing)).unwrap().starts_with("<svg"), "{drawing}");
     }
@@ -260,27 +256,26 @@ fn every_chart_in_the_section_is_written() {
 fn the_manual_has_the_markers_of_its_tables() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/performance.md");
     let page = std::fs::read_to_string(&path).unwrap();
-    for table in [Table::Systems, Table::GrowingData, Table::Reads] {
-        replace_section(&page, markers(table), "", &path).unwrap();
+    for which in Section::ALL {
+        replace_section(&page, which.markers(), "", &path).unwrap();
     }
 }
 
 #[test]
-fn a_table_without_a_marker_is_left_out() {
+fn a_page_without_a_section_of_the_run_is_rejected_and_left_unchanged() {
     let docs = tempfile::tempdir().unwrap();
     let path = docs.path().join("performance.md");
-    std::fs::write(&path, format!("{BEGIN}\n{END}\n")).unwrap();
-    write(&report(), docs.path()).unwrap();
-    let page = std::fs::read_to_string(&path).unwrap();
-    assert!(page.contains("| etcd |") && !page.contains("Latency against offered load"), "{page}");
-    assert!(!docs.path().join("performance/peers-latency.svg").exists());
+    let page = format!("{BEGIN}\n{END}\n");
+    std::fs::write(&path, &page).unwrap();
+    assert!(write(&report(), docs.path()).is_err());
+    assert_eq!(std::fs::read_to_string(&path).unwrap(), page);
 }
 
 #[test]
 fn without_cpu_limits_only_the_shared_machine_is_shown_and_the_manual_says_so() {
     let report = report_of(&Plan { shares: Vec::new(), ..plan() });
     assert!(report.to_text().contains("| clients | one shared machine |\n"), "{}", report.to_text());
-    let text = words_of(&report, Table::Systems);
+    let text = words_of(&report, Section::Systems);
     assert!(text.contains("Equal CPU limits were not measured") && !text.contains("of a core"), "{text}");
 }
 
@@ -307,24 +302,24 @@ fn run_in(folder: &Path, options: &[&str]) -> Output {
     run.env("PATH", folder.join("nowhere")).env_remove("CARGO").output().unwrap()
 }
 
-/// Measures one round of a table on that script, and returns the run's output and its page.
-fn run_table(option: &str, rate: u32) -> (Output, String) {
+/// Measures one round of a table that only the terminal shows, so the run needs no page.
+fn run_table(option: &str, rate: u32) -> Output {
     let folder = tempfile::tempdir().unwrap();
     write_program(folder.path(), rate);
-    create_page(folder.path());
     let done = run_in(folder.path(), &[option, "--rounds", "1"]);
-    (done, std::fs::read_to_string(folder.path().join("performance.md")).unwrap())
+    assert!(done.status.success(), "{done:?}");
+    done
 }
 
 #[test]
 fn a_load_that_fails_loses_no_other_figure() {
-    let (done, page) = run_table("--ladder", 77);
+    let done = run_table("--ladder", 77);
     let table = String::from_utf8_lossy(&done.stdout);
     for words in ["| 1 | 77 / not measured |", "| 256 | 77 / not measured |"] {
         assert!(table.contains(words) && !table.contains("| 16 |"), "{words} in {done:?}");
     }
-    for words in ["| 256 | not measured |", "16 writing", "broken", "`etcd-3`"] {
-        assert!(page.contains(words) && !page.contains("| 16 |"), "{words} in {page}: {done:?}");
+    for words in ["16 writing", "broken", "not run: etcd-3"] {
+        assert!(table.contains(words), "{words} in {done:?}");
     }
     assert!(String::from_utf8_lossy(&done.stderr).contains("[0:00 left]"), "{done:?}");
 }
@@ -347,9 +342,9 @@ fn growing_data_is_measured_longer_and_with_each_kind_of_key() {
 
 #[test]
 fn a_failed_open_loop_is_reported_as_an_overload() {
-    let (done, page) = run_table("--latency", 12_000);
-    let page = page.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(page.contains("6,000: overloaded") && !page.contains("broken"), "{page}: {done:?}");
+    let done = run_table("--latency", 12_000);
+    let table = String::from_utf8_lossy(&done.stdout);
+    assert!(table.contains("| 6,000 | overloaded |") && !table.contains("broken"), "{done:?}");
     assert!(String::from_utf8_lossy(&done.stderr).contains("broken"), "{done:?}");
 }
 
@@ -358,8 +353,8 @@ fn an_overload_is_not_listed_as_a_failed_measurement() {
     let mut report = report();
     let reason = "the clients stopped with an error, so this round counts as overloaded";
     report.skipped.push(Skipped::new(&select(&["etcd-3".to_owned()]).unwrap()[0], reason.to_owned()));
-    let is_listed = |table| words_of(&report, table).contains(reason);
-    assert_eq!([Table::Latency, Table::Ladder].map(is_listed), [false, false]);
+    let text = words_of(&report, Section::Systems);
+    assert!(!text.contains(reason), "{text}");
 }
 
 #[test]
