@@ -23,7 +23,7 @@ fn measured(stage: &Stage, port: &str) -> Value {
         "--port",
         port,
         "--write",
-        "docs",
+        "report",
         "--record",
         "night/attack.json",
         "--output",
@@ -59,11 +59,8 @@ fn a_short_run_measures_a_mute_replica_and_floods_and_writes_its_page() {
     let record: Value =
         serde_json::from_slice(&std::fs::read(stage.path("night/attack.json")).unwrap()).unwrap();
     assert!(["R01", "K02", "K17"].iter().all(|row| record["rows"][row]["result"].is_string()), "{record}");
-    let page = std::fs::read_to_string(stage.path("docs/reference/attacks.md")).unwrap();
-    assert!(
-        page.contains("`half-valid`") && stage.path("docs/reference/attacks/kept.svg").is_file(),
-        "{page}"
-    );
+    let page = std::fs::read_to_string(stage.path("report/attacks.md")).unwrap();
+    assert!(page.contains("`half-valid`") && stage.path("report/attacks/kept.svg").is_file(), "{page}");
 }
 
 #[test]

@@ -5,7 +5,7 @@
 //! attacker, and `honest_load` generates the honest load, to which `new_clients` adds. `metrics`
 //! computes the results.
 //! `experiment` runs one attack and `campaign` runs all of them. `report` defines the output
-//! format, and `page` writes the documentation page with its `plots`.
+//! format, and `page` saves it as Markdown with its `plots`.
 
 pub mod crowd;
 pub mod rows;

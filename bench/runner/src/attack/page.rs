@@ -1,17 +1,12 @@
-//! Updates the documentation page about attacks: writes a run's results between the page's markers,
-//! and the plots beside it. The explanation above the markers is not generated.
+//! Saves a run's results as a Markdown page with charts.
 
 use super::plots;
 use super::report::{AttackReport, RowReport};
 use super::rows::fault_numbers;
-use crate::document::{cell, replace_section, table, wrap_text};
+use crate::document::{cell, table, wrap_text};
 use crate::error::BenchError;
 use std::path::Path;
 
-/// The marker before the results.
-pub const BEGIN: &str = "<!-- attacks: what stands from here is written by `outvote attack --write docs` -->";
-/// The marker after the results.
-pub const END: &str = "<!-- attacks: end -->";
 /// Attacks whose throughput over time is shown.
 const SHOWN: [&str; 9] = [
     "equivocate",
@@ -51,8 +46,8 @@ fn shown(report: &AttackReport) -> impl Iterator<Item = &RowReport> {
     report.rows.iter().filter(|row| SHOWN.contains(&row.name) && !row.series.is_empty())
 }
 
-/// Formats the text between the markers.
-fn section(report: &AttackReport) -> String {
+/// Formats the page.
+fn page(report: &AttackReport) -> String {
     let about = format!(
         "Measured with {} replicas on {} cores, which also ran the clients. Without an attack, the maximum \
          throughput was {:.0} operations a second, and {}.{}",
@@ -62,7 +57,11 @@ fn section(report: &AttackReport) -> String {
         report.cap,
         if report.quick { " A quick run: its figures are rough." } else { "" },
     );
-    let mut text = format!("{}\n\n```sh\n{}\n```\n\n", wrap_text(&about, ""), report.command);
+    let mut text = format!(
+        "# Attacks, and what they cost\n\n{}\n\n```sh\n{}\n```\n\n",
+        wrap_text(&about, ""),
+        report.command
+    );
     text += "![Throughput kept under each attack](attacks/kept.svg)\n\n";
     text += &table(&HEAD, report.rows.iter().map(cells));
     text += &notes(report);
@@ -86,26 +85,20 @@ fn notes(report: &AttackReport) -> String {
     if items.is_empty() { items } else { format!("\n## Remarks\n\n{items}") }
 }
 
-/// Writes the figures into `reference/attacks.md` in this folder, and the charts beside it.
-/// The page is created if it does not exist.
+/// Writes the page `attacks.md` into `folder`, and its charts into the subdirectory `attacks`. It
+/// replaces an earlier page.
 ///
 /// # Errors
-/// Fails if a file cannot be read or written, or the page lacks the markers.
-pub fn write(report: &AttackReport, docs: &Path) -> Result<(), BenchError> {
-    let path = docs.join("reference/attacks.md");
-    let drawings = docs.join("reference/attacks");
+/// Fails if a file cannot be written.
+pub fn write(report: &AttackReport, folder: &Path) -> Result<(), BenchError> {
+    let drawings = folder.join("attacks");
     let failed = |path: &Path| {
         let path = path.to_path_buf();
         move |source| BenchError::File { path, source }
     };
     std::fs::create_dir_all(&drawings).map_err(failed(&drawings))?;
-    let page = if path.exists() {
-        std::fs::read_to_string(&path).map_err(failed(&path))?
-    } else {
-        format!("# Attacks, and what they cost\n\n{BEGIN}\n{END}\n")
-    };
-    let page = replace_section(&page, (BEGIN, END), &section(report), &path)?;
-    let mut files = vec![(path, page), (drawings.join("kept.svg"), plots::kept(report))];
+    let mut files =
+        vec![(folder.join("attacks.md"), page(report)), (drawings.join("kept.svg"), plots::kept(report))];
     files.extend(
         shown(report).map(|row| (drawings.join(format!("{}.svg", row.name)), plots::throughput(row))),
     );

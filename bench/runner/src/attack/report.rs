@@ -57,7 +57,7 @@ pub struct RowReport {
     pub verdict: GoalResult,
     /// Missed goals, and parts of the attack that could not be performed.
     pub remarks: Vec<String>,
-    /// The remarks that describe a missed goal. The manual omits them.
+    /// The remarks that describe a missed goal. The saved page omits them.
     #[serde(skip)]
     pub missed_goals: Vec<String>,
     /// The honest load, in operations per second.

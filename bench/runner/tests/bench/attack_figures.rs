@@ -224,7 +224,7 @@ fn the_page_has_a_row_for_each_attack_and_all_its_charts_exist() {
     let folder = tempfile::tempdir().unwrap();
     let report = report();
     page::write(&report, folder.path()).unwrap();
-    let page = std::fs::read_to_string(folder.path().join("reference/attacks.md")).unwrap();
+    let page = std::fs::read_to_string(folder.path().join("attacks.md")).unwrap();
     let table: Vec<&str> = page.lines().filter(|line| line.starts_with("| ") && line.contains('`')).collect();
     assert_eq!(table.len(), report.rows.len());
     let columns = |line: &str| line.replace("\\|", "").matches('|').count();
@@ -232,11 +232,11 @@ fn the_page_has_a_row_for_each_attack_and_all_its_charts_exist() {
     assert!(page.contains("| 97.0 % |") && page.contains("`mute`: the host lacks nft \\| tc\n"), "{page}");
     assert!(page.contains("| not reached |"), "{page}");
     assert!(report.rows[0].remarks.iter().any(|remark| remark == "keeps 97.0 % of 99.0 %"));
-    assert!(!page.contains("goal") && !page.contains("of 99.0 %"), "goals stay out of the manual: {page}");
+    assert!(!page.contains("goal") && !page.contains("of 99.0 %"), "goals stay out of the page: {page}");
     let shown: Vec<&str> = page.split("](").skip(1).filter_map(|rest| rest.split(')').next()).collect();
     assert!(shown.len() > 5);
     for path in shown {
-        let drawing = std::fs::read_to_string(folder.path().join("reference").join(path)).unwrap();
+        let drawing = std::fs::read_to_string(folder.path().join(path)).unwrap();
         assert!(drawing.starts_with("<svg ") && drawing.ends_with("</svg>\n"), "{path}");
     }
 }

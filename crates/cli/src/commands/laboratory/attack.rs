@@ -22,7 +22,7 @@ use std::time::Duration;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote attack --list\n\
      \x20        outvote attack --quick --only mute,flood,F-L03\n\
-     \x20        outvote attack --write docs --record target/nightly/attack.json   (runs all attacks and \
+     \x20        outvote attack --write report --record target/nightly/attack.json   (runs all attacks and \
      writes the report)")]
 pub(crate) struct Attack {
     /// Lists the attacks and the share of throughput that must survive each, without running them.
@@ -51,8 +51,8 @@ pub(crate) struct Attack {
     /// port is 100 higher.
     #[arg(long, default_value_t = 25_000)]
     port: u16,
-    /// Writes the report `reference/attacks.md` and its charts into this directory.
-    #[arg(long, value_name = "FOLDER")]
+    /// Writes the report `attacks.md` and its charts into this directory.
+    #[arg(long, value_name = "DIR")]
     write: Option<PathBuf>,
     /// Writes each attack's result to this file as JSON.
     #[arg(long, value_name = "FILE")]
