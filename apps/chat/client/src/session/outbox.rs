@@ -221,3 +221,46 @@ impl ChatSession {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Arc, ChatOperation, ChatSession, Digest, Notice};
+    use crate::session::Frontend;
+    use outvote_chat_core::Opens;
+    use outvote_sdk::protocol::WallTime;
+    use outvote_sdk::unstable::directory::ClientDir;
+
+    struct Silent;
+
+    impl Frontend for Silent {
+        fn notice(&self, _: &Notice) {}
+    }
+
+    // G37
+    #[test]
+    fn the_device_is_the_default_author_only_if_the_rules_store_the_signature() {
+        let folder = tempfile::tempdir().unwrap();
+        let dir = ClientDir::new(folder.path());
+        let device = dir.identities().load_or_create("ada").unwrap().0.keys.public_key();
+        let session = ChatSession::new(dir, None, Arc::new(Silent));
+        let author = |operation: &ChatOperation| {
+            session.default_author(operation).unwrap().map(|keys| keys.public_key())
+        };
+        let link = |previous| ChatOperation::CreateTicket {
+            key: device,
+            opens: Opens::Room { room: "plans".into(), previous, first_key: 0, uses: 1 },
+            until: WallTime(1),
+            label: String::new(),
+        };
+        let previous = Digest::of(b"rotation");
+        for operation in [
+            ChatOperation::SetEncryptionKey { key: [1; 32], version: 1 },
+            ChatOperation::Admit { room: "plans".into(), previous, person: device, list: 0, first_key: 1 },
+            link(previous),
+        ] {
+            assert_eq!(author(&operation), Some(device));
+        }
+        assert_eq!(author(&link(Digest::ZERO)), None);
+        assert_eq!(author(&ChatOperation::Join { room: "plans".into() }), None);
+    }
+}

@@ -33,7 +33,7 @@ function answerTo(request: string): string {
   return body[32] === 1 ? `{"outcome":"rejected","receipt":${receipt}}` : '{"outcome":"pending"}';
 }
 
-async function tabs(seed: number, seal: Encryptor['seal'], connection?: Connection, isCurrent = true) {
+async function tabs(seed: number, seal: Encryptor['seal'], connection?: Connection, isCurrent = true, previousCluster = '') {
   const key = { ...keyOf(seed), isNew: true };
   /** The requests that this tab has submitted. */
   const sent: string[] = [];
@@ -52,7 +52,7 @@ async function tabs(seed: number, seal: Encryptor['seal'], connection?: Connecti
   const tab = new ChatSender(
     client,
     { currentBlock: () => Promise.resolve(0) },
-    { queue: encryptingQueue(encryptor, connection) },
+    { queue: encryptingQueue(encryptor, connection), previousCluster },
   );
   await tab.resume();
   return { key, tab, sent, other: new Outbox(`${toHex(cluster.committee.cluster)}/${toHex(key.publicKey)}`) };
@@ -71,6 +71,23 @@ test('a letter is stored as a finished request, and gets a new salt if it comes 
     (await other.waiting()).map(({ bytes }) => bytes && toHex(bytes)),
     [sent[1]],
   );
+});
+
+// E3, R13
+test('a letter that moves to a successor keeps its salt for as long as it keeps its nonce', async () => {
+  const key = keyOf(39);
+  const { committee } = makeCluster('lost');
+  const previous = toHex(committee.cluster);
+  const old = new Outbox(`${previous}/${toHex(key.publicKey)}`);
+  const payload = encodeOperation(LETTER);
+  const [id = 0] = await old.enqueue([{ lane: LETTER.room, payload, isUrgent: false }], 0);
+  const request = await signRequest(key, committee.clientDomain, 1n, payload, null, new Uint8Array(16).fill(7));
+  assert.ok(await old.claim({ id, room: LETTER.room, payload }, request, 0));
+  const { sent } = await tabs(39, async ({ content }) => ({ content, isFresh: () => true }), undefined, true, previous);
+  await until(() => sent.length === 2);
+  // Only the signature, which covers the cluster's ID, differs from the old request.
+  assert.equal(sent[0]?.slice(0, -128), toHex(request.bytes.slice(0, -64)));
+  assert.notDeepEqual(saltIn(sent[1]) ?? assert.fail(), saltIn(sent[0]));
 });
 
 test('a letter is signed again if another request takes its nonce meanwhile', async (context) => {
