@@ -100,6 +100,21 @@ async fn any_replica_relays_a_response_with_two_signatures_and_tampering_is_dete
     renamed.question.0 = Digest::of(&other).0;
     assert_eq!(renamed.verify(committee, &other), Err(SignedResponseError::NotSigned { needed: 2 }));
 
+    // The binary format has the same proof, in a cache entry of its own.
+    let accept = [("accept", "application/octet-stream")];
+    let binary = cluster.send(0, "GET", &path(&query, &later), &accept, "").await;
+    assert_eq!(binary.headers["content-type"], "application/octet-stream");
+    let (signatures, answer): (Vec<(u16, u64, [u8; 64])>, Answer) = borsh::from_slice(&binary.body).unwrap();
+    assert_eq!((signatures.len(), &answer), (2, &answered.answer));
+    let mut decoded = good.clone();
+    for (one, (replica, sequence, signature)) in decoded.signatures.iter_mut().zip(signatures) {
+        one.replica = replica;
+        one.sequence = sequence;
+        one.signature.0 = signature;
+    }
+    decoded.verify(committee, &query).unwrap();
+    proven(&cluster, 0, &query, &later).await;
+
     let long = cluster.post(0, "/api/v1/answers", &json!({"question": "00".repeat(65 << 10)})).await;
     assert_eq!(long.error(), (400, "bad-input".into()));
     cluster.stop().await;

@@ -8,6 +8,7 @@
 use crate::error::{from_client, stopping};
 use crate::extract::{Json, QueryString, query_bytes};
 use crate::gateway::Gateway;
+use crate::response_format::ResponseFormat;
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::http::header;
@@ -51,7 +52,9 @@ fn described() -> Route {
         ("answer", hexadecimal()),
         ("signatures", list(signature)),
     ]);
-    Route::new("Runs a query, and returns the response or rejection signed by f + 1 replicas", signed)
+    let about = "Runs a query, and returns the response or rejection signed by f + 1 replicas. \
+        `Accept: application/octet-stream` selects the binary format of docs/reference/answers.md";
+    Route::new(about, signed)
 }
 
 /// Describes the GET route. `query_doc` describes the application's queries.
@@ -88,23 +91,25 @@ impl AnswersQuery {
 /// `GET /api/v1/answers?question=HEX&from=N`
 pub(crate) async fn answer(
     State(answers): State<Answers>,
+    format: ResponseFormat,
     QueryString(query): QueryString<AnswersQuery>,
 ) -> Result<Response, ApiError> {
     let query_bytes = query.bytes()?;
     let from = answers.reach(query.from.map(Sequence)).await?;
     let time_limit = answers.gateway.timeout_or(RESPONSE_TIMEOUT);
-    let kept = timeout(time_limit, answers.signed(query_bytes, from)).await.map_err(|_| too_late())??;
-    Ok(json_response(
-        answers.handle.demo().falsified(&kept.answered).map_or(kept.json.clone(), |lie| json_of(&lie)),
-    ))
+    let signed = answers.signed(query_bytes, from, format);
+    let kept = timeout(time_limit, signed).await.map_err(|_| too_late())??;
+    let lie = answers.handle.demo().falsified(&kept.answered);
+    Ok(format.respond(lie.map_or_else(|| kept.body.clone(), |lie| format.encode(&lie))))
 }
 
 /// `POST /api/v1/answers`, for a query that is too long for a URL.
 pub(crate) async fn answer_long(
     state: State<Answers>,
+    format: ResponseFormat,
     Json(query): Json<AnswersQuery>,
 ) -> Result<Response, ApiError> {
-    answer(state, QueryString(query)).await
+    answer(state, format, QueryString(query)).await
 }
 
 pub(crate) fn too_late() -> ApiError {
@@ -115,12 +120,6 @@ pub(crate) fn too_late() -> ApiError {
 /// Builds a response from already serialised JSON, which many callers can share.
 pub(crate) fn json_response(json: Bytes) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], json).into_response()
-}
-
-/// Serialises a signed response. The gateway never uses the `read_*` calls, so its responses always
-/// have a proof.
-pub(crate) fn json_of(answered: &QueryResponse) -> Bytes {
-    answered.signed().map(|signed| signed.to_json()).unwrap_or_default().into()
 }
 
 /// B1: runs work that involves other replicas, holding a permit of the semaphore `places`. The task
@@ -141,7 +140,7 @@ pub async fn with_slot<T: Send + 'static>(
 /// A cached response with its signatures.
 struct CachedResponse {
     answered: QueryResponse,
-    json: Bytes,
+    body: Bytes,
     asked_at: Instant,
     /// The epoch in which the response was signed. The signatures are invalid in later epochs.
     epoch: Epoch,
@@ -151,11 +150,11 @@ struct CachedResponse {
 /// with the same query wait for its result.
 type Slot = Arc<tokio::sync::Mutex<Option<Arc<CachedResponse>>>>;
 
-/// The response cache. Its key is the digest of the whole query, including the caller's signature,
+/// The response cache. Its key has the digest of the whole query, including the caller's signature,
 /// so members-only data reaches only callers who present that same signed query.
 #[derive(Default)]
 struct Slots {
-    by_query: BTreeMap<Digest, Slot>,
+    by_query: BTreeMap<(Digest, ResponseFormat), Slot>,
     /// The total bytes of all responses inserted since the last reset, including those that were
     /// replaced.
     bytes: usize,
@@ -209,17 +208,22 @@ impl Answers {
         self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn slot(&self, query: Digest) -> Slot {
+    fn slot(&self, query: Digest, format: ResponseFormat) -> Slot {
         let mut slots = self.slots();
         if slots.by_query.len() >= KEPT_MAX || slots.bytes > KEPT_BYTES_MAX {
             // Clear the whole cache. Popular queries are cached again after one round trip.
             *slots = Slots::default();
         }
-        Arc::clone(slots.by_query.entry(query).or_default())
+        Arc::clone(slots.by_query.entry((query, format)).or_default())
     }
 
-    async fn signed(&self, query: Vec<u8>, from: Sequence) -> Result<Arc<CachedResponse>, ApiError> {
-        let slot = self.slot(Digest::of(&query)).lock_owned().await;
+    async fn signed(
+        &self,
+        query: Vec<u8>,
+        from: Sequence,
+        format: ResponseFormat,
+    ) -> Result<Arc<CachedResponse>, ApiError> {
+        let slot = self.slot(Digest::of(&query), format).lock_owned().await;
         let serves = |kept: &&Arc<CachedResponse>| {
             let sequence = kept.answered.sequence;
             let is_latest = sequence >= self.executed() && self.handle.place().is_some();
@@ -229,7 +233,7 @@ impl Answers {
         };
         match slot.as_ref().filter(serves) {
             Some(kept) => Ok(Arc::clone(kept)),
-            None => with_slot(&self.places, self.clone().collect(query, from, slot)).await,
+            None => with_slot(&self.places, self.clone().collect(query, from, format, slot)).await,
         }
     }
 
@@ -237,6 +241,7 @@ impl Answers {
         self,
         query: Vec<u8>,
         from: Sequence,
+        format: ResponseFormat,
         mut slot: OwnedMutexGuard<Option<Arc<CachedResponse>>>,
     ) -> Result<Arc<CachedResponse>, ApiError> {
         let client = self.gateway.request_client().await?;
@@ -244,8 +249,8 @@ impl Answers {
         let epoch = client.committee().committee.epoch();
         let answered =
             client.query_at(query, from.max(self.executed())).await.map_err(|error| from_client(&error))?;
-        let json = json_of(&answered);
-        self.slots().bytes += json.len() + answered.answer.length();
-        Ok(Arc::clone(slot.insert(Arc::new(CachedResponse { answered, json, asked_at, epoch }))))
+        let body = format.encode(&answered);
+        self.slots().bytes += body.len() + answered.answer.length();
+        Ok(Arc::clone(slot.insert(Arc::new(CachedResponse { answered, body, asked_at, epoch }))))
     }
 }

@@ -1,12 +1,11 @@
 //! Relays caller queries, which a user has signed for this gateway to present once.
 
-use crate::answers::{
-    self, Answers, AnswersQuery, IN_FLIGHT_MAX, json_of, json_response, too_late, with_slot,
-};
+use crate::answers::{self, Answers, AnswersQuery, IN_FLIGHT_MAX, too_late, with_slot};
 use crate::error::from_client;
 use crate::extract::Json;
 use crate::gateway::Gateway;
 use crate::listener_slots::ListenerSlots;
+use crate::response_format::ResponseFormat;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -104,11 +103,13 @@ pub(crate) async fn describe(State(callers): State<Callers>) -> Result<axum::Jso
 /// `POST /api/v1/answers`. A caller's response is always the latest, and is never cached.
 pub(crate) async fn answer(
     State(callers): State<Callers>,
+    format: ResponseFormat,
     Json(query): Json<AnswersQuery>,
 ) -> Result<Response, ApiError> {
     let bytes = query.bytes()?;
     if !CallerQuery::is_marked(&bytes) {
-        return answers::answer_long(State(callers.anonymous), Json(query)).await;
+        return answers::answer_long(State(callers.anonymous), format, Json(query)).await;
     }
-    Ok(json_response(json_of(&callers.query_latest(bytes).await?)))
+    let answered = callers.query_latest(bytes).await?;
+    Ok(format.respond(format.encode(&answered)))
 }

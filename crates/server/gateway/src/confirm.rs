@@ -4,6 +4,7 @@
 //! that it already has. An idle watch does that all day, which is why both bodies are binary.
 
 use crate::callers::Callers;
+use crate::response_format::{BINARY, signatures_of};
 use axum::Extension;
 use axum::body::Bytes;
 use axum::extract::State;
@@ -17,7 +18,7 @@ const HEAD_BYTES: usize = 32 + 8 + 16 + 64;
 
 pub(crate) fn about() -> Route {
     let about = "Runs a caller query, and returns the signatures of f + 1 replicas without the response";
-    Route::text(about, "application/octet-stream").binary_body()
+    Route::text(about, BINARY).binary_body()
 }
 
 /// Restores a caller query from the fields that the gateway cannot know.
@@ -40,8 +41,7 @@ pub(crate) async fn confirm(
             "send the caller, the expiry time, the random bytes, the signature, and a query of at most 4 KiB",
         )
     })?;
-    let proof = callers.query_latest(query.to_bytes()).await?.proof;
-    let bytes = proof.iter().flat_map(|one| encode(&(one.body.replica, one.body.sequence, one.signature)));
+    let signatures = signatures_of(&callers.query_latest(query.to_bytes()).await?);
     // The usual headers would be most of the response's size.
-    Ok((Extension(MinimalHeaders), bytes.collect()))
+    Ok((Extension(MinimalHeaders), signatures.iter().flat_map(encode).collect()))
 }

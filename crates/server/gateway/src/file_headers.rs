@@ -8,10 +8,15 @@ pub const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
 
 /// Returns true if `Accept-Encoding` lists this encoding with a weight other than 0.
 pub fn is_accepted(headers: &HeaderMap, coding: &str) -> bool {
-    items(headers, header::ACCEPT_ENCODING).any(|item| {
+    is_listed(headers, header::ACCEPT_ENCODING, coding)
+}
+
+/// Returns true if a header such as `Accept` lists this value with a weight other than 0.
+pub(crate) fn is_listed(headers: &HeaderMap, header: HeaderName, value: &str) -> bool {
+    items(headers, header).any(|item| {
         let (name, weight) = item.split_once(';').unwrap_or((item, ""));
         let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok());
-        name.trim().eq_ignore_ascii_case(coding) && weight.is_none_or(|weight| weight > 0.0)
+        name.trim().eq_ignore_ascii_case(value) && weight.is_none_or(|weight| weight > 0.0)
     })
 }
 

@@ -20,6 +20,7 @@ mod cluster;
 mod confirm;
 mod files;
 mod gateway;
+mod response_format;
 mod statement_round;
 mod statements;
 mod watch;
