@@ -6,8 +6,8 @@ import type { Signer } from '../client/request.ts';
 import type { CoreClient } from '../core-client.ts';
 import { Reader, Writer } from '../encoding/borsh.ts';
 import { concat, toHex, utf8 } from '../encoding/bytes.ts';
-import { count, field, type Json } from '../encoding/json.ts';
-import { checkAnswer, claimedBlock, provenBlock, readAnswer, type SignedAnswer } from '../verify/answer.ts';
+import { count, field } from '../encoding/json.ts';
+import { checkAnswer, claimedBlock, provenBlock, readAnswer, type ResponseBody, type SignedAnswer } from '../verify/answer.ts';
 import { bytesIn } from '../verify/attestation.ts';
 import { digest } from '../verify/digest.ts';
 import type { Answer } from '../verify/format.ts';
@@ -41,7 +41,7 @@ const GATEWAY_FAULTS = ['caller-not-proven', 'caller-proof-expired'];
 export type Verified = { answer: Answer; bytes: Uint8Array; id: string; block: number; claimed: number; epoch: bigint };
 
 /** `block` is `null` if too few members have signed the response. */
-type Checked = Exchange & { block: number | null };
+type Checked = Required<Exchange> & { block: number | null };
 
 type AskOptions = {
   /** The gateway to try first. */
@@ -55,9 +55,9 @@ type AskOptions = {
 /** What a gateway claims about itself. Nothing in it is signed. */
 type Gateway = { presenter: Uint8Array; linkKey: Uint8Array; aheadMs: number; fetchedMs: number };
 
-/** Returns true if this unverified response reports that the gateway misused the query. */
-export function isGatewayFault(json: Json): boolean {
-  const answer = readAnswer(bytesIn(field(json, 'answer')));
+/** Returns true if this response, proven or not, reports that the gateway misused the query. */
+export function isGatewayFault({ bytes }: SignedAnswer): boolean {
+  const answer = readAnswer(bytes);
   return 'refused' in answer && GATEWAY_FAULTS.includes(answer.refused.code);
 }
 
@@ -146,28 +146,32 @@ export class Caller {
     return concat(head, Uint8Array.of(1), delegation, await key.sign(signed), new Writer().blob(query).bytes());
   }
 
-  async #checked(query: Uint8Array, json: Json): Promise<Checked> {
+  async #checked(query: Uint8Array, body: ResponseBody): Promise<Checked> {
     const { committee } = this.#core;
-    const checked = { epoch: committee.epoch, signed: await checkAnswer(json, query, committee) };
-    return { query, json, checked, block: provenBlock(checked.signed, committee) };
+    const checked = { epoch: committee.epoch, signed: await checkAnswer(body, query, committee) };
+    return { ...body, query, checked, block: provenBlock(checked.signed, committee) };
   }
 
   /** Returns `known` with new signatures, or `null` if the whole response has to be fetched. */
   async #confirm(origin: Origin, query: Uint8Array, known: Verified): Promise<Checked | null> {
     const signed = await this.#sign(await this.#gateway(origin, GATEWAY_KEPT_FOR_WATCHES_MS), Purpose.Query, query);
     const signatures = await fetchSignatures(origin, signed, TIMEOUT_MS);
-    const exchange = await this.#checked(signed, { answer: toHex(known.bytes), signatures });
+    if (signatures === null) {
+      return null;
+    }
+    const exchange = await this.#checked(signed, { binary: concat(signatures, known.bytes) });
     // Signatures that do not fit are no sign of a lie, because the response may have changed.
     return exchange.block === null ? null : exchange;
   }
 
   async #fetch(origin: Origin, purpose: Purpose, query: Uint8Array, key?: Signer): Promise<Checked> {
     const signed = await this.sign(origin, purpose, query, key);
-    const json = await this.#replicas.post(origin, '/api/v1/answers', { question: toHex(signed) }, TIMEOUT_MS);
-    if (isGatewayFault(json)) {
+    const body = await this.#replicas.postForSigned(origin, '/api/v1/answers', { question: toHex(signed) }, TIMEOUT_MS);
+    const exchange = await this.#checked(signed, body);
+    if (isGatewayFault(exchange.checked.signed)) {
       throw new UnreachableError('the gateway misused the query');
     }
-    return this.#checked(signed, json);
+    return exchange;
   }
 
   /** Tries each gateway once. Throws `UnreachableError` if none has a valid response. */

@@ -137,12 +137,15 @@ export class WatchStream {
       const response = completed(field(json, 'response') ?? null, known[index]);
       const query = queries[index];
       const question = questions[index];
-      if (query === undefined || question === undefined || isGatewayFault(response)) {
+      if (query === undefined || question === undefined) {
         return;
       }
       const { committee } = this.#services.membership;
       const { epoch } = committee;
-      const signed = await checkAnswer(response, question, committee);
+      const signed = await checkAnswer({ json: response }, question, committee);
+      if (isGatewayFault(signed)) {
+        return;
+      }
       const verified = epoch === committee.epoch ? this.#services.caller.verified(signed) : null;
       if (verified === null || verified.block <= (blocks.get(query) ?? -1)) {
         return void this.#services.membership.refresh();

@@ -7,7 +7,7 @@ import { toHex } from '../encoding/bytes.ts';
 import type { Json } from '../encoding/json.ts';
 import { type OnLie, type Origin, type Replicas, UnreachableError } from './replicas.ts';
 import type { Describe } from './submit.ts';
-import { checkAnswer, convicted, provenBlock, readAnswer, type SignedAnswer } from '../verify/answer.ts';
+import { checkAnswer, convicted, provenBlock, readAnswer, type ResponseBody, type SignedAnswer } from '../verify/answer.ts';
 import type { Committee } from '../verify/committee.ts';
 import type { Rejection } from '../verify/format.ts';
 
@@ -30,7 +30,7 @@ export type Freshness = {
 };
 
 /** The query that was sent, and its response. `checked` saves checking the signatures again. */
-export type Exchange = { query: Uint8Array; json: Json; checked?: { signed: SignedAnswer; epoch: bigint } };
+export type Exchange = ResponseBody & { query: Uint8Array; checked?: { signed: SignedAnswer; epoch: bigint } };
 /** Asks one replica for a response from block `from` or later. */
 export type SendQuery = (origin: Origin, from: number) => Promise<Exchange>;
 
@@ -77,7 +77,7 @@ export class QueryClient {
     const path = `/api/v1/answers?question=${toHex(query)}`;
     const send: SendQuery = async (origin, from) => ({
       query,
-      json: await this.#replicas.getFrom(origin, `${path}&from=${from}`),
+      ...(await this.#replicas.getSigned(origin, `${path}&from=${from}`)),
     });
     return this.#done(await this.askSigned(send, hedgeMs));
   }
@@ -90,8 +90,9 @@ export class QueryClient {
     const markAtStart = this.#freshness.current();
     const attempt = async (origin: Origin): Promise<SignedAnswer> => {
       const from = Math.max(this.mark, origin.id === this.#hint.replica ? this.#hint.sequence : 0);
-      const { json, query, checked } = await send(origin, from);
-      const signed = checked?.epoch === this.#committee.epoch ? checked.signed : await this.#check(json, query);
+      const exchange = await send(origin, from);
+      const { query, checked } = exchange;
+      const signed = checked?.epoch === this.#committee.epoch ? checked.signed : await this.#check(exchange, query);
       const block = this.#verify(signed, origin, from);
       if (block === null) {
         // A false response can arrive before or after the verified one.
@@ -133,7 +134,7 @@ export class QueryClient {
    * verification fails.
    */
   async take(json: Json, query: Uint8Array, from: Origin): Promise<{ answer: Uint8Array; block: number } | null> {
-    const signed = await this.#check(json, query);
+    const signed = await this.#check({ json }, query);
     const block = this.#verify(signed, from, 0);
     return block === null ? null : { answer: this.#done(signed), block };
   }
@@ -141,10 +142,10 @@ export class QueryClient {
   /**
    * Checks the response's signatures, and starts again if the committee changed during the check.
    */
-  async #check(json: Json, query: Uint8Array): Promise<SignedAnswer> {
+  async #check(body: ResponseBody, query: Uint8Array): Promise<SignedAnswer> {
     const { epoch } = this.#committee;
-    const signed = await checkAnswer(json, query, this.#committee);
-    return epoch === this.#committee.epoch ? signed : this.#check(json, query);
+    const signed = await checkAnswer(body, query, this.#committee);
+    return epoch === this.#committee.epoch ? signed : this.#check(body, query);
   }
 
   /**

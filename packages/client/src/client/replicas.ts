@@ -4,7 +4,9 @@
  */
 
 import { baseUrl, isLocal } from '../browser/base-url.ts';
+import { concat } from '../encoding/bytes.ts';
 import { field, type Json, JsonError, parseJson } from '../encoding/json.ts';
+import type { ResponseBody } from '../verify/answer.ts';
 
 /** The default timeout for one HTTP request. */
 const TIMEOUT_MS = 5_000;
@@ -57,41 +59,56 @@ export type Origin = { id: number; url: string };
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
-/** Reads a response body. Stops and returns `null` once it exceeds `MAX_ANSWER_BYTES`. */
-async function textOf({ body }: Response): Promise<string | null> {
+/** Reads a response body. Stops and returns `null` once it exceeds `maxBytes`. */
+export async function readBody({ body }: Response, maxBytes: number): Promise<Uint8Array | null> {
   const reader = body?.getReader();
-  const decoder = new TextDecoder();
-  let text = '';
+  const parts: Uint8Array[] = [];
   let length = 0;
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
     length += part.value.length;
-    if (length > MAX_ANSWER_BYTES) {
+    if (length > maxBytes) {
       void reader?.cancel();
       return null;
     }
-    text += decoder.decode(part.value, { stream: true });
+    parts.push(part.value);
   }
-  return text + decoder.decode();
+  return concat(...parts);
 }
 
-async function ask(fetching: Fetch, url: string, init: RequestInit, timeoutMs: number): Promise<Json> {
-  let status: number;
-  let text: string | null;
+/** The headers that request a format, and the decoder of the response to such a request. */
+type Format<T> = { headers: Record<string, string>; decode(response: Response, bytes: Uint8Array): T };
+
+const BINARY = 'application/octet-stream';
+const PLAIN_JSON: Format<Json> = { headers: {}, decode: jsonOf };
+/** Errors are always JSON. So are signed responses, if a proxy drops the header `Accept`. */
+const SIGNED_RESPONSE: Format<ResponseBody> = {
+  headers: { accept: BINARY },
+  decode: (response, bytes) =>
+    response.ok && response.headers.get('content-type') === BINARY ? { binary: bytes } : { json: jsonOf(response, bytes) },
+};
+
+async function ask<T>(fetching: Fetch, url: string, init: RequestInit, timeoutMs: number, format: Format<T>): Promise<T> {
+  let response: Response;
+  let bytes: Uint8Array | null;
   try {
     // A POST is never cached, and with `no-store` Chromium repeats the CORS preflight every time.
     const cache = init.method === 'POST' ? 'default' : 'no-store';
-    const response = await fetching(url, { ...init, cache, signal: AbortSignal.timeout(timeoutMs) });
-    status = response.status;
-    text = await textOf(response);
+    response = await fetching(url, { ...init, cache, signal: AbortSignal.timeout(timeoutMs) });
+    bytes = await readBody(response, MAX_ANSWER_BYTES);
   } catch {
     throw new UnreachableError(`${new URL(url).host} is not responding`);
   }
-  if (text === null) {
+  if (bytes === null) {
     throw new UnreachableError('the server’s response is too long');
   }
+  return format.decode(response, bytes);
+}
+
+/** Parses the body of a response, and throws `HttpError` if the response is an error. */
+function jsonOf({ ok, status }: Response, bytes: Uint8Array): Json {
   let json: Json;
   try {
-    json = parseJson(text);
+    json = parseJson(new TextDecoder().decode(bytes));
   } catch (error) {
     throw new UnreachableError(
       error instanceof JsonError
@@ -99,7 +116,7 @@ async function ask(fetching: Fetch, url: string, init: RequestInit, timeoutMs: n
         : 'the server’s response is unreadable',
     );
   }
-  if (status >= 200 && status < 300) {
+  if (ok) {
     return json;
   }
   const code = field(field(json, 'error'), 'code');
@@ -223,22 +240,41 @@ export class Replicas {
     }
   }
 
-  async getFrom(origin: Origin, path: string, timeoutMs = TIMEOUT_MS): Promise<Json> {
-    const json = await ask(this.#fetch, origin.url + path, {}, timeoutMs);
-    this.#hasResponded.add(origin.url);
-    return json;
+  getFrom(origin: Origin, path: string, timeoutMs = TIMEOUT_MS): Promise<Json> {
+    return this.#get(origin, path, timeoutMs, PLAIN_JSON);
   }
 
-  async post(origin: Origin, path: string, body: unknown, timeoutMs: number): Promise<Json> {
+  post(origin: Origin, path: string, body: unknown, timeoutMs: number): Promise<Json> {
+    return this.#post(origin, path, body, timeoutMs, PLAIN_JSON);
+  }
+
+  /** Like `getFrom`, but requests a signed response in its binary format. */
+  getSigned(origin: Origin, path: string): Promise<ResponseBody> {
+    return this.#get(origin, path, TIMEOUT_MS, SIGNED_RESPONSE);
+  }
+
+  /** Like `post`, but requests a signed response in its binary format. */
+  postForSigned(origin: Origin, path: string, body: unknown, timeoutMs: number): Promise<ResponseBody> {
+    return this.#post(origin, path, body, timeoutMs, SIGNED_RESPONSE);
+  }
+
+  async #get<T>(origin: Origin, path: string, timeoutMs: number, format: Format<T>): Promise<T> {
+    const response = await ask(this.#fetch, origin.url + path, { headers: format.headers }, timeoutMs, format);
+    this.#hasResponded.add(origin.url);
+    return response;
+  }
+
+  async #post<T>(origin: Origin, path: string, body: unknown, timeoutMs: number, format: Format<T>): Promise<T> {
     const line = this.#posts.get(origin.id) ?? { running: 0, waiting: [] };
     this.#posts.set(origin.id, line);
     if (line.running >= this.#maxPosts) {
       await new Promise<void>((resolve) => line.waiting.push(resolve));
     }
     line.running += 1;
-    const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+    const headers = { ...format.headers, 'content-type': 'application/json' };
+    const init = { method: 'POST', headers, body: JSON.stringify(body) };
     try {
-      return await ask(this.#fetch, origin.url + path, init, timeoutMs);
+      return await ask(this.#fetch, origin.url + path, init, timeoutMs, format);
     } finally {
       line.running -= 1;
       line.waiting.shift()?.();

@@ -1,9 +1,10 @@
 /** Verifies a signed query response, using only its bytes, the query and the committee. */
 
 import { BorshError, Reader, Writer } from '../encoding/borsh.ts';
-import { areEqual, fromHex } from '../encoding/bytes.ts';
+import { areEqual } from '../encoding/bytes.ts';
 import { count, field, type Json } from '../encoding/json.ts';
-import type { Committee } from './committee.ts';
+import { bytesIn, listIn } from './attestation.ts';
+import { type Committee, MAX_MEMBERS } from './committee.ts';
 import { digest } from './digest.ts';
 import { isValid } from './ed25519.ts';
 import type { Answer } from './format.ts';
@@ -12,6 +13,9 @@ import { Kind, signingBytes } from './signing.ts';
 const MAX_ANSWER_BYTES = 1 << 20;
 /** The first byte of a response that rejects the query. */
 const REFUSED = 1;
+
+/** An unverified signed response, in either of its formats. It may have any contents. */
+export type ResponseBody = { json: Json } | { binary: Uint8Array };
 
 /** A member that signed the response, and the block at which it evaluated the query. */
 export type Signer = { replica: number; sequence: number };
@@ -24,28 +28,39 @@ export function signedDigest(query: Uint8Array, answer: Uint8Array, { replica, s
   return digest(new Writer().fixed(query, 32).u64(BigInt(sequence)).fixed(answer, 32).u16(replica).bytes());
 }
 
-/**
- * Verifies the signatures on a response to exactly this query. `json` is untrusted and may have any
- * shape.
- */
-export async function checkAnswer(json: Json, query: Uint8Array, committee: Committee): Promise<SignedAnswer> {
-  const text = field(json, 'answer');
-  const signatures = field(json, 'signatures');
-  const bytes = typeof text === 'string' ? fromHex(text) : null;
-  if (bytes === null || !Array.isArray(signatures)) {
-    return { bytes: new Uint8Array(), id: new Uint8Array(), signers: [] };
+/** A response's bytes and its unverified signatures. A number that is invalid is `null`. */
+type Parts = { bytes: Uint8Array; signatures: { replica: number | null; sequence: number | null; signature: Uint8Array }[] };
+
+function partsOfJson(json: Json): Parts {
+  const signatures = listIn(field(json, 'signatures'), MAX_MEMBERS).map((one) => ({
+    replica: count(field(one, 'replica')),
+    sequence: count(field(one, 'sequence')),
+    signature: bytesIn(field(one, 'signature')),
+  }));
+  return { bytes: bytesIn(field(json, 'answer')), signatures };
+}
+
+function partsOfBinary(binary: Uint8Array): Parts {
+  const reader = new Reader(binary);
+  const readSignature = () => ({ replica: reader.u16(), sequence: count(reader.u64()), signature: reader.fixed(64) });
+  try {
+    const signatures = reader.list(MAX_MEMBERS, readSignature);
+    return { bytes: reader.rest(), signatures };
+  } catch {
+    return { bytes: new Uint8Array(), signatures: [] };
   }
+}
+
+/** Verifies the signatures on a response to exactly this query. A malformed one has no signers. */
+export async function checkAnswer(body: ResponseBody, query: Uint8Array, committee: Committee): Promise<SignedAnswer> {
+  const { bytes, signatures } = 'binary' in body ? partsOfBinary(body.binary) : partsOfJson(body.json);
   const asked = digest(query);
   const id = digest(bytes);
   const signers = [] as Signer[];
-  for (const one of signatures.slice(0, committee.n)) {
-    const replica = count(field(one, 'replica'));
-    const sequence = count(field(one, 'sequence'));
-    const hex = field(one, 'signature');
+  for (const { replica, sequence, signature } of signatures.slice(0, committee.n)) {
     const member = committee.members[replica ?? -1];
-    const signature = typeof hex === 'string' ? fromHex(hex) : null;
     const isNew = signers.every((other) => other.replica !== replica);
-    if (replica !== null && sequence !== null && member !== undefined && signature !== null && isNew) {
+    if (replica !== null && sequence !== null && member !== undefined && isNew) {
       const signed = signingBytes(committee.replicaDomain, Kind.Answer, signedDigest(asked, id, { replica, sequence }));
       if (await isValid(member.consensusKey, signed, signature)) {
         signers.push({ replica, sequence });

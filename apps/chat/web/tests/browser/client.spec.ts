@@ -108,11 +108,13 @@ async function keepSecret(own: DistantGateway, strangers: DistantGateway, [cyNam
       eve.execute({ Send: { to: cyName, text: 'hello', seconds: 3600 } }),
     ]);
     await expect.poll(() => watched).toEqual([[], [{ sender: eveName, text: 'hello' }]]);
+    // Receipts and streams carry bytes in hexadecimal, and responses to queries carry them raw.
     for (const hidden of [hex(secret), cy.publicKey]) {
-      expect(own.traffic.received).toContain(hidden);
-      expect(strangers.traffic.received).not.toContain(hidden);
+      const forms = [hidden, Buffer.from(hidden, 'hex').toString('latin1')];
+      const hasPassed = ({ traffic }: DistantGateway) => forms.some((form) => traffic.received.includes(form));
+      expect([hasPassed(own), hasPassed(strangers)], hidden).toEqual([true, false]);
     }
-    expect(strangers.traffic.received).not.toContain(secret);
+    expect(own.traffic.received).toContain(secret);
   } finally {
     [cy, eve].forEach((client) => client.close());
   }

@@ -178,14 +178,20 @@ async function lies({ device, noor }: World): Promise<void> {
   await noor('send', 'lobby', 'withheld');
   expect(await device.push(), 'stale').toMatchObject([{ body: 'Noor: withheld' }]);
   expect([(await replayed.jsonValue()).length > 0, await askedBen()]).toEqual([true, true]);
-  const [genuine, forged] = ['genuine', 'forgery'].map((word) => Buffer.from(word).toString('hex'));
   await worker.evaluate(
-    ({ clock, liar, genuine = '', forged = '' }) => {
+    ({ clock, liar }) => {
       Date.now = clock;
-      (globalThis as unknown as Scope).intercept = async (url, ask) =>
-        url.startsWith(liar) ? new Response((await (await ask()).text()).replaceAll(genuine, forged)) : ask();
+      (globalThis as unknown as Scope).intercept = async (url, ask) => {
+        const response = await ask();
+        if (!url.startsWith(`${liar}/api/v1/answers`)) {
+          return response;
+        }
+        const text = String.fromCharCode(...new Uint8Array(await response.arrayBuffer()));
+        const forged = Uint8Array.from(text.replaceAll('genuine', 'forgery'), (character) => character.charCodeAt(0));
+        return new Response(forged, response);
+      };
     },
-    { clock, liar: ADA, genuine, forged },
+    { clock, liar: ADA },
   );
   await noor('send', 'lobby', 'genuine');
   expect(await device.push(), 'forged').toMatchObject([{ body: 'Noor: genuine' }]);

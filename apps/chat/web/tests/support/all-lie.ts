@@ -7,9 +7,10 @@ import { expect, type Page, type Route } from '@playwright/test';
 import { areEqual, bytesOf, Reader } from 'outvote-client/encoding';
 import { readAnswer } from 'outvote-client/test-support/protocol';
 import type { TestCluster } from 'outvote-client/test-support/cluster';
+import { MAX_MEMBERS } from 'outvote-client/verify';
 import type { Demo } from './demo.ts';
 import { allReplicas, operationIn } from './sealed.ts';
-import { signAnswer } from './signed.ts';
+import { binaryOf, signAnswer } from './signed.ts';
 
 /** The numbers of the chat's queries, as in `ChatQuestion`. */
 export const QUERY = {
@@ -105,16 +106,19 @@ export class LyingReplicas {
     if (response === null || !response.ok()) {
       return response === null ? route.abort() : route.fulfill({ response });
     }
-    const json = (await response.json()) as { answer: string; signatures: { sequence: number }[] };
-    const truth = readAnswer(bytesOf(json.answer));
-    this.#traffic.push(Buffer.from(query), Buffer.from(json.answer, 'hex'));
+    const reader = new Reader(new Uint8Array(await response.body()));
+    const signatures = reader.list(MAX_MEMBERS, (one) => ({ replica: one.u16(), sequence: one.u64(), signature: one.fixed(64) }));
+    const bytes = reader.rest();
+    const truth = readAnswer(bytes);
+    this.#traffic.push(Buffer.from(query), Buffer.from(bytes));
     const done = 'done' in truth ? await this.#lie?.(unsigned(query), Buffer.from(truth.done)) : undefined;
     if (done === undefined || ('done' in truth && areEqual(done, truth.done))) {
       return route.fulfill({ response });
     }
     this.#altered += 1;
-    const sequence = Math.min(...json.signatures.map((one) => one.sequence));
+    const sequence = Math.min(...signatures.map((one) => Number(one.sequence)));
     const everybody = this.#cluster.secrets.map((_, id) => id);
-    return route.fulfill({ response, json: signAnswer(this.#cluster, query, { done }, sequence, everybody) });
+    const body = Buffer.from(binaryOf(signAnswer(this.#cluster, query, { done }, sequence, everybody)));
+    return route.fulfill({ response, body });
   }
 }

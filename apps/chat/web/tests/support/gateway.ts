@@ -24,7 +24,7 @@ import { makeReceipt, type TestCluster, write } from 'outvote-client/test-suppor
 import { signNatively, verifyNatively } from 'outvote-client/test-support/native';
 import { freePorts } from './ports.ts';
 import { type Changes, Queries } from './queries.ts';
-import { answerBytes, attest, nonceOf, profileOf, signAnswer, signStatement, statementOf } from './signed.ts';
+import { answerBytes, attest, BINARY, binaryOf, nonceOf, profileOf, signAnswer, signStatement, statementOf } from './signed.ts';
 
 const DIST = '../dist';
 const ALL = [0, 1, 2, 3];
@@ -282,6 +282,9 @@ export class Gateways {
       const init = { method: request.method ?? 'GET', body: new Uint8Array(await buffer(request)), headers };
       const answer = await this.#blobs.respond(`http://replica-${id}.test${url.pathname}`, init);
       response.writeHead(answer.status).end(Buffer.from(await answer.arrayBuffer()));
+    } else if (url.pathname === '/api/v1/answers') {
+      const answer = this.#answer(id, fromHex(url.searchParams.get('question') ?? '') ?? new Uint8Array());
+      response.setHeader('content-type', BINARY).end(binaryOf(answer));
     } else if (url.pathname.startsWith('/api/')) {
       this.#json(response, this.#get(id, url));
     } else {
@@ -320,8 +323,6 @@ export class Gateways {
         const json = { cluster: toHex(committee.cluster), me: id, demo: committee.demo, members, committee: toHex(bytes) };
         return write((this.lies[id]?.cluster ?? ((same) => same))(json));
       }
-      case 'answers':
-        return write(this.#answer(id, fromHex(url.searchParams.get('question') ?? '') ?? new Uint8Array()));
       case 'statements':
         return write(this.#statements(url.searchParams.get('challenge') ?? undefined));
       case 'profiles':

@@ -11,7 +11,7 @@ import type { Demo } from './demo.ts';
 import { policy } from './gateway.ts';
 import { freePorts } from './ports.ts';
 import { allReplicas } from './sealed.ts';
-import { attest } from './signed.ts';
+import { attest, BINARY, binaryOf, type JsonResponse } from './signed.ts';
 
 /** A demo, or other replicas whose directories are in `home`. */
 type Reachable = Pick<Demo, 'url' | 'home'>;
@@ -168,7 +168,10 @@ export class Proxies {
       text = await this.#atProxies(text);
     }
     const [changed] = answer.ok && !isOwnFile ? await this.filter({ replica, route, url, text }) : [text];
-    if (changed !== undefined) {
+    if (changed !== undefined && answer.ok && request.headers.accept === BINARY && url.pathname.endsWith('/answers')) {
+      // Filters edit a signed response as JSON, and the page gets the result in its own format.
+      response.setHeader('content-type', BINARY).end(binaryOf(JSON.parse(changed) as JsonResponse));
+    } else if (changed !== undefined) {
       response.writeHead(answer.status).end(changed, encoding);
     }
   }

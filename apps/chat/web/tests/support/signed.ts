@@ -1,6 +1,6 @@
 /** Answers and statements as replicas sign them, with the keys of a made-up committee. */
 
-import { fromHex, toHex, Writer } from 'outvote-client/encoding';
+import { bytesOf, concat, fromHex, toHex, Writer } from 'outvote-client/encoding';
 import { type Answer, attestationBytes, type Member, signedDigest } from 'outvote-client/test-support/protocol';
 import { digest, keysOf, Kind, type Statement } from 'outvote-client/verify';
 import { sign, type TestCluster } from 'outvote-client/test-support/cluster';
@@ -22,6 +22,18 @@ export function signAnswer(cluster: TestCluster, query: Uint8Array, answer: Answ
     sequence,
   }));
   return { answer: toHex(bytes), signatures };
+}
+
+export type JsonResponse = { answer: string; signatures: { replica: number; sequence: number; signature: string }[] };
+
+export const BINARY = 'application/octet-stream';
+
+/** Converts a signed response, true or not, to the binary format that the web app requests. */
+export function binaryOf({ answer, signatures }: JsonResponse): Uint8Array<ArrayBuffer> {
+  const writer = new Writer().list(signatures, (to, { replica, sequence, signature }) =>
+    to.u16(replica).u64(BigInt(sequence)).fixed(bytesOf(signature), 64),
+  );
+  return concat(writer.bytes(), bytesOf(answer));
 }
 
 /** An attestation that claims to be by `replica`, and is signed by `signer`. */

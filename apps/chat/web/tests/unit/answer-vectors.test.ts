@@ -29,7 +29,7 @@ function answer(name: string): [Uint8Array, Loose] {
 test('each answer is proven for its own query alone', async () => {
   for (const one of field(exact, 'answers') as Json[]) {
     const check = async (query: string) =>
-      provenBlock(await checkAnswer(field(one, 'signed') ?? null, bytes(query), committee), committee);
+      provenBlock(await checkAnswer({ json: field(one, 'signed') ?? null }, bytes(query), committee), committee);
     assert.notEqual(await check(String(field(one, 'question'))), null);
     assert.equal(await check(`${field(one, 'question')}00`), null);
   }

@@ -9,7 +9,7 @@ import { utf8 } from 'outvote-client/encoding';
 import { QueryClient } from 'outvote-client/test-support/protocol';
 import { Statements } from '../../src/lib/status/statements.ts';
 import { makeCluster, write } from 'outvote-client/test-support/cluster';
-import { signAnswer, signStatement, statementOf } from '../support/signed.ts';
+import { BINARY, binaryOf, type JsonResponse, signAnswer, signStatement, statementOf } from '../support/signed.ts';
 
 const cluster = makeCluster('asker');
 const query = utf8('what was said?');
@@ -21,8 +21,9 @@ const honest = signAnswer(cluster, query, truth, 7, [1, 2]);
 function page(...answers: unknown[]) {
   const asked = [] as string[];
   const caught = [] as string[];
+  const accepted = new Set<string | null>();
   const origins = answers.map((_, id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }));
-  const replicas = new Replicas(origins, (address) => {
+  const replicas = new Replicas(origins, (address, { headers }) => {
     const { port, searchParams } = new URL(address);
     const id = Number(port) - 4000;
     const challenge = searchParams.get('challenge');
@@ -31,6 +32,7 @@ function page(...answers: unknown[]) {
       return Promise.resolve(new Response(write({ statements })));
     }
     asked.push(`${id} from ${searchParams.get('from')}`);
+    accepted.add(new Headers(headers).get('accept'));
     const answer = answers[id];
     return Promise.resolve(answer instanceof Response ? answer : new Response(write(answer)));
   });
@@ -42,6 +44,7 @@ function page(...answers: unknown[]) {
     statements,
     origins,
     asked,
+    accepted,
     caught,
   };
 }
@@ -68,6 +71,30 @@ for (const [what, answer] of Object.entries(UNSIGNED)) {
     assert.deepEqual(caught, ['0: it sent a response that the machines have not signed']);
   });
 }
+
+const asBinary = (bytes: Uint8Array<ArrayBuffer>, status = 200) =>
+  new Response(bytes, { status, headers: { 'content-type': BINARY } });
+
+test('a response is requested and accepted as bytes, but an error is never read as one', async () => {
+  const bytes = binaryOf(honest);
+  const { queryClient, accepted } = page(asBinary(bytes));
+  assert.deepEqual(await queryClient.ask(query), truth.done);
+  assert.deepEqual([...accepted], [BINARY]);
+  await assert.rejects(page(asBinary(bytes, 503)).queryClient.ask(query), UnreachableError);
+});
+
+// Faults: F-R20
+test('a false or malformed binary response is not believed, and its sender is named', async () => {
+  const whole = binaryOf(honest);
+  const forged = Object.values(UNSIGNED).filter(({ answer }) => typeof answer === 'string') as JsonResponse[];
+  const truncated = [0, 3, 4 + 74, whole.length - 1].map((length) => whole.slice(0, length));
+  const tooManySignatures = whole.slice().fill(255, 0, 4);
+  for (const bytes of [...forged.map(binaryOf), ...truncated, tooManySignatures, Uint8Array.of(...whole, 0)]) {
+    const { queryClient, caught } = page(asBinary(bytes), asBinary(whole));
+    assert.deepEqual(await queryClient.ask(query), truth.done);
+    assert.deepEqual(caught, ['0: it sent a response that the machines have not signed']);
+  }
+});
 
 test('a member that signs another answer for the same block is convicted, whoever hands it on', async () => {
   const { queryClient, caught } = page(signAnswer(cluster, query, lie, 7, [3]), honest);
