@@ -424,7 +424,6 @@ impl ChatOperation {
 
     /// G37: returns true if the rules store the operation with its author's own signature, for
     /// clients to verify. The request's signature cannot replace that one.
-    // The rules depend on this, so the result for an existing operation must never change.
     #[must_use]
     pub fn needs_author_signature(&self) -> bool {
         match self {

@@ -18,8 +18,8 @@ pub(super) struct ActingDevice {
 }
 
 impl ActingDevice {
-    /// G37: returns the operation with its author's own signature. Fails if there is no such
-    /// signature, or if [`ChatOperation::needs_author_signature`] does not list the operation.
+    /// G37: returns the operation with its author's own signature, which some rules store for
+    /// clients to verify. Fails if there is no such signature.
     pub(super) fn signed(&self) -> Outcome<&SignedOperation> {
         self.signed.as_ref().ok_or(Refusal::Device(DeviceRefusal::Unsigned))
     }
@@ -50,12 +50,7 @@ pub(super) fn resolve(
     if !rules.has_devices() {
         return Ok((*context, ActingDevice { device: key, signed: None }));
     }
-    let signed = if operation.needs_author_signature() {
-        SignedOperation::of(context, operation, state.0)
-    } else {
-        None
-    };
-    let acting = ActingDevice { device: key, signed };
+    let acting = ActingDevice { device: key, signed: SignedOperation::of(context, operation, state.0) };
     let person = user_of(context, key, matches!(operation, ChatOperation::SetDevices { .. }), state)?;
     let context = if is_guest {
         Context { session: person, ..*context }
