@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-zmEhJU_M.js";

@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-oR7Gt5-E.js";
