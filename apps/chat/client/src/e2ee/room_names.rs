@@ -4,7 +4,7 @@ use super::device::Device;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::store::{
-    KeyringData, RoomRecord, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, tagged,
+    KeyringData, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, tagged,
 };
 use outvote_chat_core::sealed::{KeyHistory, is_random_name};
 use outvote_chat_core::terminal::escape_name;
@@ -48,11 +48,10 @@ impl Device {
                 let name = free_name(data, &listed, room, &title);
                 // Also tag an earlier room with this title whose name is still unused. Otherwise
                 // whoever invites the user first would receive messages meant for the second room.
-                let has_same_name = |(other, record): &(&String, &mut RoomRecord)| {
-                    *other != room && !record.is_typed && record.name.as_ref() == Some(&title)
-                };
-                for (other, record) in data.rooms.iter_mut().filter(has_same_name) {
-                    record.name = Some(tagged(&title, other, TAG_DIGITS));
+                for (other, record) in &mut data.rooms {
+                    if other != room && !record.is_typed && record.name.as_ref() == Some(&title) {
+                        record.name = Some(tagged(&title, other, TAG_DIGITS));
+                    }
                 }
                 if name != title && is_plain_title(&title) {
                     duplicates.push((title, name.clone()));

@@ -100,12 +100,19 @@ impl ChatSession {
     /// Returns a new session on the same connections. It reloads the user's key, which may have
     /// been replaced.
     pub(crate) async fn reopen(&self) -> Result<Self, Error> {
-        Ok(Self {
+        let session = Self {
             connection: OnceCell::new_with(Some(self.client().await?.clone())),
             decryption: Arc::clone(&self.decryption),
             rules_seen: Arc::clone(&self.rules_seen),
             ..Self::new(self.dir.clone(), self.name.clone(), Arc::clone(&self.frontend))
-        })
+        };
+        // The same file need not be decoded again.
+        if let Some(keyring) = self.keyring.get()
+            && session.user_file_if_any(KEYRING)?.is_some_and(|path| keyring.is_stored_at(&path))
+        {
+            let _ = session.keyring.set(Arc::clone(keyring));
+        }
+        Ok(session)
     }
 
     /// Returns the name that the session was created with, or `None` for the default user.

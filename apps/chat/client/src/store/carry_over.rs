@@ -4,6 +4,7 @@
 //! listed here describes the old cluster, and is fetched again.
 
 use super::keyring::{Hex, KeyringData, RoomRecord};
+use super::shared_record::SharedRecord;
 use outvote_chat_core::sealed::{KeyHistory, TitleEntry, is_random_name};
 use outvote_sdk::Digest;
 
@@ -12,7 +13,10 @@ impl KeyringData {
         self.remember_removals();
         self.pins.forget();
         self.signed_lists.checked = self.signed_lists.checked.and(Some(0));
-        let rooms = self.rooms.into_iter().map(|(id, room)| (id.clone(), room.carry_over(&id)));
+        let rooms = self.rooms.into_iter().map(|(id, room)| {
+            let record = RoomRecord::clone(&room).carry_over(&id);
+            (id, SharedRecord::from(record))
+        });
         Self {
             cluster: Hex::of(cluster),
             has_moved: true,

@@ -3,6 +3,7 @@
 
 use super::pins::PinRecord;
 use super::removals::Removals;
+use super::shared_record::SharedRecord;
 use super::signed_lists::SignedLists;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_chat_core::sealed::{DecryptionKey, RoomKey, TitleEntry};
@@ -35,7 +36,7 @@ pub(crate) struct KeyringData {
     /// The version of the last encryption key that was reported as the work of a copy.
     pub(crate) reported_version: Option<u32>,
     /// The encrypted rooms, by the names under which replicas know them.
-    pub(crate) rooms: BTreeMap<String, RoomRecord>,
+    pub(crate) rooms: BTreeMap<String, SharedRecord>,
     /// The public rooms that this device has used. A public room never becomes private.
     pub(crate) public: BTreeSet<String>,
     /// Each user's verified device lists, by the user's key.
@@ -157,7 +158,10 @@ impl Hex {
     }
 
     pub(crate) fn read<T: BorshDeserialize>(&self) -> Option<T> {
-        borsh::from_slice(&hex::decode(&self.0).ok()?).ok()
+        // This is faster than `hex::decode`, which grows its result byte by byte.
+        let mut bytes = vec![0; self.0.len() / 2];
+        hex::decode_to_slice(&self.0, &mut bytes).ok()?;
+        borsh::from_slice(&bytes).ok()
     }
 }
 

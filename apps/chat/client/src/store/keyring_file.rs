@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 /// The keyring file. Its methods take the caller's copy of the contents, and keep that up to date.
 pub(super) struct KeyringFile {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     cluster: Digest,
     /// The text from which the copy was last taken. Comparing it is much cheaper than decoding the
     /// file, and unlike a modification time, it cannot miss another process's change.

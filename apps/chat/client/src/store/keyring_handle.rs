@@ -6,7 +6,8 @@ use super::pins::DecodedPins;
 use crate::error::Error;
 use crate::notice::Notice;
 use outvote_sdk::{Digest, PublicKey};
-use std::path::PathBuf;
+use std::ops::Deref;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The keyring file, with a cached copy of its contents.
@@ -49,6 +50,11 @@ impl Keyring {
         self.contents.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns true if this is the keyring of the file at `path`.
+    pub(crate) fn is_stored_at(&self, path: &Path) -> bool {
+        matches!(&self.contents().source, Source::File(file) if file.path == path)
+    }
+
     /// Returns the key that identifies this device's user, if it has been recorded.
     pub(crate) fn person(&self) -> Option<PublicKey> {
         self.read(|data| data.person.read())
@@ -77,7 +83,7 @@ impl Keyring {
 
     /// Calls `read` with the cached data of one room.
     pub(crate) fn room<T>(&self, room: &str, read: impl FnOnce(&RoomRecord) -> T) -> T {
-        self.read(|data| read(data.rooms.get(room).unwrap_or(&RoomRecord::default())))
+        self.read(|data| read(data.rooms.get(room).map_or(&RoomRecord::default(), Deref::deref)))
     }
 
     /// Picks up the changes of other processes. A draft cannot do that, and fails if there are any.

@@ -18,6 +18,7 @@ mod removals;
 mod replies;
 mod reply_id;
 mod room_names;
+mod shared_record;
 mod signed_lists;
 mod uploads;
 mod verified_names;
