@@ -2,7 +2,7 @@
 
 use super::device::Device;
 use super::many_rooms::RoomStep;
-use super::rotations::stale_response;
+use super::rotations::{stale_response, unwrap_keys};
 use crate::error::Error;
 use crate::session::{ChatSession, unexpected_response};
 use outvote_chat_core::sealed::{
@@ -68,6 +68,9 @@ impl Device {
         status: &EncryptionStatus,
     ) -> Result<(), Error> {
         let room = &*status.room;
+        if !self.keyring.room(room, |data| data.may_lack_keys(status.first_key)) {
+            return Ok(());
+        }
         let now = now_us();
         let missing = self.missing(status, &self.checked(room));
         let Some(&first) = missing.first() else { return Ok(()) };
@@ -232,7 +235,7 @@ impl Device {
         let mut after = 0;
         while after < checked.number() {
             let rotations = self.rotations(room, after, code).await?;
-            self.unwrap_keys(room, &checked, after, &rotations, secrets)?;
+            self.store_keys(room, &checked, unwrap_keys(&checked, after, &rotations, secrets))?;
             after += rotations.len() as u64;
         }
         self.fetch_shares(room, &checked, code, secrets, 0).await?;

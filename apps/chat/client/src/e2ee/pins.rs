@@ -161,27 +161,37 @@ impl Device {
     async fn due_pins(&self, statuses: &[EncryptionStatus]) -> Result<Vec<Pin>, Error> {
         let me = self.person().await?;
         let notebook = self.notebook().await?;
+        let known = self.keyring.pins();
+        let names = self.keyring.verified_names();
+        let (is_new, length) =
+            self.keyring.read(|data| (data.pins.is_enforced, data.pins.next.max(data.notebook)));
+        // A new device may have names from unconfirmed rooms, so it adds only those of the members
+        // of confirmed ones. It never adds the user's own name, because that pin shows that the
+        // notes of an earlier device have arrived.
+        let mut vouched: BTreeSet<_> = known.names().map(|(person, _)| *person).collect();
+        let needs_members =
+            is_new && names.iter().any(|(person, _)| *person != me && !vouched.contains(person));
         let mut pins = Vec::new();
-        let mut members = BTreeSet::new();
         for EncryptionStatus { room, .. } in statuses.iter().filter(|status| status.room != notebook) {
+            // Most rooms have not changed, and their rotations need not be decoded.
+            let rotations = self.keyring.room(room, |data| data.progress.rotations);
+            let is_pinned = known.room(room).is_some_and(|(number, id)| {
+                number >= rotations && !known.is_due(&Pin::Room { room: room.clone(), number, id }, length)
+            });
+            if is_pinned && !needs_members {
+                continue;
+            }
             let checked = self.checked(room);
             let has_origin = self.keyring.room(room, |data| {
                 data.link().is_none() && (!data.is_own || checked.check_founder(&me).is_ok())
             });
             if has_origin && checked.number() > 0 && self.is_confirmed(room).await.unwrap_or(false) {
-                members.extend(checked.roster().seats.iter().map(|entry| entry.person));
+                let members = checked.roster().seats.iter().map(|entry| entry.person);
+                vouched.extend(members.filter(|person| *person != me));
                 pins.push(Pin::Room { room: room.clone(), number: checked.number(), id: checked.id() });
             }
         }
-        // A new device may have names from unconfirmed rooms. It never adds the user's own name,
-        // because that pin shows that the notes of an earlier device have arrived.
-        let known = self.keyring.pins();
-        let names = self.keyring.verified_names();
-        members.remove(&me);
-        members.extend(known.names().map(|(person, _)| *person));
-        let (is_new, length) =
-            self.keyring.read(|data| (data.pins.is_enforced, data.pins.next.max(data.notebook)));
-        let names = names.iter().filter(|(person, _)| !is_new || members.contains(person));
+        let names = names.iter().filter(|(person, _)| !is_new || vouched.contains(person));
         pins.extend(names.map(|(person, name)| Pin::Name { name: name.into(), person: *person }));
         pins.retain(|pin| known.is_due(pin, length));
         Ok(pins)
@@ -202,7 +212,7 @@ impl Device {
         self.read_pins(statuses).await?;
         for pins in self.due_pins(statuses).await?.chunks(Pin::PER_ENTRY) {
             let index = self.post_to_notebook(session, &Pin::entry(pins)).await?.posted_index()?;
-            self.keyring.update(|data| data.store_pins(pins, index))?;
+            self.keyring.update(|data| data.store_own_pins(pins, index))?;
         }
         Ok(())
     }

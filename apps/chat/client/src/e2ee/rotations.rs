@@ -44,6 +44,21 @@ pub(crate) fn verification_failed(stop: VerificationError) -> Error {
     }
 }
 
+/// Returns the room keys that `secrets` can unwrap from the rotations after number `after`.
+pub(super) fn unwrap_keys(
+    checked: &KeyHistory,
+    after: u64,
+    rotations: &[Rotation],
+    secrets: &[DecryptionKey],
+) -> Vec<(u64, RoomKey)> {
+    let keys = (after + 1..).zip(rotations).filter_map(|(number, rotation)| {
+        let id = checked.key(number)?.id;
+        let wrapped = rotation.wrapped?;
+        Some((number, secrets.iter().find_map(|secret| secret.unwrap_key(&id, &wrapped))?))
+    });
+    keys.collect()
+}
+
 impl KeyringData {
     /// Stores verified rotations. Another process may have stored some meanwhile, so only a longer
     /// chain replaces the stored one, and a chain that diverges from it is a lie.
@@ -156,18 +171,13 @@ impl Device {
         let snapshot =
             |data: &RoomRecord| (data.progress.rotations, data.key_count(), data.has_numbered_title());
         let before = self.keyring.room(room, snapshot);
-        let is_unchanged = self.keyring.room(room, |data| {
-            (data.progress.rotations, data.progress.shares, data.progress.first_key)
-                == (status.number, status.shares, status.first_key)
-        });
-        if !is_unchanged {
-            self.keyring.cache(|data| {
-                let data = data.room(room);
-                data.since = Some(data.since.map_or(status.since, |since| since.min(status.since)));
-                data.progress.first_key = status.first_key;
-            })?;
+        // The duty to encrypt is stored at once. The rest can share the write of new rotations.
+        if !self.keyring.is_encrypted(room) {
+            self.store_status(status)?;
         }
-        let checked = self.fetch_rotations(room, status.number).await?;
+        let fetched = self.fetch_rotations(status).await;
+        self.store_status(status)?;
+        let checked = fetched?;
         if self.keyring.room(room, |data| data.first_seen_us(&checked.id()).is_none()) {
             self.keyring.cache(|data| data.room(room).record_seen(&checked.id(), now_us()))?;
         }
@@ -188,14 +198,23 @@ impl Device {
         Ok(checked)
     }
 
+    fn store_status(&self, status: &EncryptionStatus) -> Result<(), Error> {
+        if self.keyring.room(&status.room, |data| data.has_status(status)) {
+            return Ok(());
+        }
+        self.keyring.cache(|data| data.room(&status.room).record_status(status))
+    }
+
     fn secrets(&self) -> Vec<DecryptionKey> {
         self.keyring.read(|data| data.secrets.iter().rev().filter_map(OwnSecret::key).collect())
     }
 
-    /// Verifies the rotations up to `newest`, and stores the room keys and member names in them.
-    async fn fetch_rotations(&self, room: &str, newest: u64) -> Result<KeyHistory, Error> {
+    /// Verifies the rotations up to the one in `status`, and stores the room keys and member names
+    /// in them. Each response takes one write.
+    async fn fetch_rotations(&self, status: &EncryptionStatus) -> Result<KeyHistory, Error> {
+        let room = &*status.room;
         let known = self.checked(room);
-        let newest = newest.max(known.number());
+        let newest = status.number.max(known.number());
         let founder: Option<PublicKey> = self.keyring.room(room, |data| data.founder.read());
         // The names of former members are only in the rotations, so those are verified again.
         let mut checked =
@@ -225,11 +244,17 @@ impl Device {
             }
             self.check_pin(room, &checked)?;
             self.report_unknown_rotations(room, &checked, after, &rotations);
-            self.unwrap_keys(room, &checked, after, &rotations, &self.secrets())?;
-            self.keyring
-                .cache(|data| data.store_rotations(room, &checked, &names))?
-                .map_err(verification_failed)?;
-            taken.map_err(verification_failed)?;
+            let keys = unwrap_keys(&checked, after, &rotations, &self.secrets());
+            let stored = self.keyring.cache(|data| {
+                let record = data.room(room);
+                record.record_status(status);
+                record.store_verified_keys(&checked, keys);
+                if checked.number() >= newest {
+                    record.record_seen(&checked.id(), now_us());
+                }
+                data.store_rotations(room, &checked, &names)
+            })?;
+            stored.and(taken).map_err(verification_failed)?;
         }
         Ok(checked)
     }
@@ -253,23 +278,6 @@ impl Device {
         let chains = self.chains();
         let people = steps.flat_map(|step| step.lacking(&chains)).collect();
         self.fetch_lists(people).await
-    }
-
-    /// Stores the room keys that `secrets` can unwrap from the rotations after number `after`.
-    pub(crate) fn unwrap_keys(
-        &self,
-        room: &str,
-        checked: &KeyHistory,
-        after: u64,
-        rotations: &[Rotation],
-        secrets: &[DecryptionKey],
-    ) -> Result<(), Error> {
-        let keys = (after + 1..).zip(rotations).filter_map(|(number, rotation)| {
-            let id = checked.key(number)?.id;
-            let wrapped = rotation.wrapped?;
-            Some((number, secrets.iter().find_map(|secret| secret.unwrap_key(&id, &wrapped))?))
-        });
-        self.store_keys(room, checked, keys.collect())
     }
 
     /// Stores the room keys that were shared with `reader` after share number `first`. Returns true
@@ -299,18 +307,13 @@ impl Device {
         }
     }
 
-    /// K9: stores only keys that match their rotation's commitment, which is the same for all
-    /// members.
-    fn store_keys(&self, room: &str, checked: &KeyHistory, keys: Vec<(u64, RoomKey)>) -> Result<(), Error> {
-        self.keyring.cache(|data| {
-            for (number, key) in keys {
-                if let Some(rotation) =
-                    checked.key(number).filter(|rotation| rotation.commitment == key.commitment())
-                {
-                    data.room(room).store_key(&rotation.id, &key);
-                }
-            }
-        })
+    pub(super) fn store_keys(
+        &self,
+        room: &str,
+        checked: &KeyHistory,
+        keys: Vec<(u64, RoomKey)>,
+    ) -> Result<(), Error> {
+        self.keyring.cache(|data| data.room(room).store_verified_keys(checked, keys))
     }
 
     /// K3: verifies that the room is the one that this device created, or the one for which its

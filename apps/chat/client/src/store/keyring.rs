@@ -6,7 +6,7 @@ use super::removals::Removals;
 use super::shared_record::SharedRecord;
 use super::signed_lists::SignedLists;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_chat_core::sealed::{DecryptionKey, RoomKey, TitleEntry};
+use outvote_chat_core::sealed::{DecryptionKey, EncryptionStatus, KeyHistory, RoomKey, TitleEntry};
 use outvote_sdk::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -138,6 +138,9 @@ pub(crate) struct Progress {
     /// The room's count of key requests, and this device's count of keys, when it last answered all
     /// the requests that it could.
     pub(crate) answered: (u64, usize),
+    /// The values of `first_key` and `rotations`, and this device's count of keys, when the device
+    /// last had every key that it is entitled to.
+    complete: (u64, u64, usize),
     /// The number of the newest rotation after which a title entry was found.
     pub(crate) titled: u64,
     /// The number of the newest rotation that has a title entry, and the highest number of a title
@@ -212,6 +215,40 @@ impl RoomRecord {
         self.keys.insert(rotation.to_hex(), Hex::of(key.secret()));
     }
 
+    /// K9: stores only keys that match their rotation's commitment, which is the same for all
+    /// members.
+    pub(crate) fn store_verified_keys(&mut self, checked: &KeyHistory, keys: Vec<(u64, RoomKey)>) {
+        for (number, key) in keys {
+            if let Some(rotation) =
+                checked.key(number).filter(|rotation| rotation.commitment == key.commitment())
+            {
+                self.store_key(&rotation.id, &key);
+            }
+        }
+        let first_key = self.progress.first_key;
+        let mut entitled = (first_key..=checked.number()).filter_map(|number| checked.key(number));
+        if entitled.all(|rotation| self.keys.contains_key(&rotation.id.to_hex())) {
+            self.progress.complete = (first_key, checked.number(), self.key_count());
+        }
+    }
+
+    /// Returns false if this device is known to have the keys of all verified rotations from number
+    /// `first_key` on. This is much cheaper than decoding the rotations.
+    pub(crate) fn may_lack_keys(&self, first_key: u64) -> bool {
+        self.progress.complete != (first_key, self.progress.rotations, self.key_count())
+    }
+
+    /// Returns true if [`RoomRecord::record_status`] would change nothing.
+    pub(crate) fn has_status(&self, status: &EncryptionStatus) -> bool {
+        self.since.is_some_and(|since| since <= status.since) && self.progress.first_key == status.first_key
+    }
+
+    /// Records from which entry the room is encrypted, and which keys the user is entitled to.
+    pub(crate) fn record_status(&mut self, status: &EncryptionStatus) {
+        self.since = Some(self.since.map_or(status.since, |since| since.min(status.since)));
+        self.progress.first_key = status.first_key;
+    }
+
     pub(crate) fn record_submitted(&mut self, rotation: &Digest) {
         self.submitted.drain(..self.submitted.len().saturating_sub(SUBMITTED_ROTATIONS - 1));
         self.submitted.push(Hex::of(rotation));
@@ -263,5 +300,22 @@ impl RoomRecord {
 
     pub(crate) fn link(&self) -> Option<(PublicKey, PublicKey)> {
         self.link.read()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_room_is_searched_for_missing_keys_only_after_a_change() {
+        let mut record = RoomRecord::default();
+        record.progress.first_key = 1;
+        assert!(record.may_lack_keys(1), "older versions kept no record");
+        record.store_verified_keys(&KeyHistory::new("attic"), Vec::new());
+        assert!(!record.may_lack_keys(1));
+        assert!(record.may_lack_keys(2));
+        record.progress.rotations = 1;
+        assert!(record.may_lack_keys(1));
     }
 }

@@ -57,6 +57,17 @@ impl KeyringData {
             }
         }
     }
+
+    /// Stores the pins that this device has written to the notebook entry with this index. That
+    /// entry has no notes, so it counts as read if all earlier ones are.
+    pub(crate) fn store_own_pins(&mut self, pins: &[Pin], index: u64) {
+        self.store_pins(pins, index);
+        for next in [&mut self.pins.next, &mut self.notebook] {
+            if *next == index {
+                *next = index.saturating_add(1);
+            }
+        }
+    }
 }
 
 impl Keyring {
@@ -75,5 +86,19 @@ impl Keyring {
     /// Returns the pins if this device was linked or recovered.
     pub(crate) fn enforced_pins(&self) -> Option<Arc<PinSet>> {
         self.read(|data| data.pins.is_enforced).then(|| self.pins())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn own_pins_are_not_read_back_and_hide_no_entry_of_another_device() {
+        let mut data = KeyringData::default();
+        data.store_own_pins(&[], 0);
+        assert_eq!([data.pins.next, data.notebook], [1, 1]);
+        data.store_own_pins(&[], 2);
+        assert_eq!([data.pins.next, data.notebook], [1, 1]);
     }
 }
