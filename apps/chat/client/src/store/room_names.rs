@@ -53,8 +53,8 @@ impl RoomNames {
     /// would read or write the private conversation instead.
     pub fn unambiguous_id(&self, room: &str) -> String {
         let looks_like_user = room.starts_with('@') && !is_direct(room);
-        let looks_like_title =
-            self.0.values().any(|name| is_similar(name, room)) && !self.0.contains_key(room);
+        let is_similar = similar_to(room);
+        let looks_like_title = !self.0.contains_key(room) && self.0.values().any(|name| is_similar(name));
         if looks_like_user || looks_like_title || self.room(room).is_some_and(|other| other != room) {
             format!("{room}{UNENCRYPTED_SUFFIX}")
         } else {
@@ -64,7 +64,8 @@ impl RoomNames {
 
     /// Replaces the room IDs in a text with local names.
     pub fn replace_in_text(&self, text: &str) -> String {
-        self.0.iter().fold(text.into(), |text: String, (room, name)| text.replace(room, &escape_name(name)))
+        let mentioned = self.0.iter().filter(|(room, _)| text.contains(room.as_str()));
+        mentioned.fold(text.into(), |text: String, (room, name)| text.replace(room, &escape_name(name)))
     }
 
     /// Replaces each `room` field with the local name, and adds the ID as `room_id`.
@@ -112,12 +113,14 @@ impl Keyring {
     /// `typed`, among the rooms that pass `filter`.
     pub(crate) fn similar_room(&self, typed: &str, filter: impl Fn(&RoomRecord) -> bool) -> Option<String> {
         self.read(|data| {
-            let mut rooms =
-                data.rooms.values().filter(|room| !data.rooms.contains_key(typed) && filter(room));
-            rooms.find_map(|room| {
-                let has_similar_title =
-                    || room.title().is_some_and(|entry| is_similar(&entry.title.title, typed));
-                room.name.clone().filter(|name| is_similar(name, typed) || has_similar_title())
+            if data.rooms.contains_key(typed) {
+                return None;
+            }
+            let is_similar = similar_to(typed);
+            data.rooms.values().find_map(|room| {
+                let name = room.name.as_ref().filter(|_| filter(room))?;
+                let title = room.title().map(|entry| entry.title.title).filter(|title| title != name);
+                (is_similar(name) || title.is_some_and(|title| is_similar(&title))).then(|| name.clone())
             })
         })
     }
@@ -198,11 +201,12 @@ impl Keyring {
     }
 }
 
-/// Returns true for two different names that differ only in case, accents, look-alike letters or
-/// the separators between their words.
-fn is_similar(name: &str, other: &str) -> bool {
-    let reduced = |name: &str| skeleton(name).replace([' ', '-', '_'], "");
-    name != other && reduced(name) == reduced(other)
+/// Returns a test for the other names that differ from `name` only in case, accents, look-alike
+/// letters or the separators between their words.
+fn similar_to(name: &str) -> impl Fn(&str) -> bool {
+    let reduce = |name: &str| skeleton(name).replace([' ', '-', '_'], "");
+    let reduced = reduce(name);
+    move |other: &str| other != name && reduce(other) == reduced
 }
 
 pub(crate) fn is_plain_title(title: &str) -> bool {

@@ -14,7 +14,7 @@ use outvote_chat::{
 };
 use outvote_chat_client::ErrorKind;
 use outvote_chat_client::e2ee::Device;
-use outvote_chat_client::rooms::merge_rooms;
+use outvote_chat_client::rooms::{RoomNames, merge_rooms};
 use outvote_chat_client::session::{check_name, unexpected_response};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -105,10 +105,11 @@ fn in_json(
     own: &[RoomSummary],
     titles: &BTreeMap<String, Title>,
 ) -> Result<Vec<Value>, CommandError> {
+    let own_by_id: BTreeMap<_, _> = own.iter().map(|own| (&own.room, own)).collect();
     let mut rooms = Vec::new();
     for view in listed {
         let mut room = serde_json::to_value(view).map_err(CommandError::failed)?;
-        if let Some(own) = own.iter().find(|own| own.room == view.room)
+        if let Some(own) = own_by_id.get(&view.room)
             && let Some(fields) = room.as_object_mut()
             && let Value::Object(more) = serde_json::to_value(own).map_err(CommandError::failed)?
         {
@@ -134,8 +135,11 @@ fn format_rooms(
         return "no rooms yet. Create one with `outvote chat create ROOM`".into();
     }
     rooms.iter().for_each(|room| people.note_room(room));
-    let mut lines: Vec<String> =
-        rooms.iter().map(|room| format_room(context, room, titles.get(&room.room), &people)).collect();
+    let names = context.room_names();
+    let mut lines: Vec<String> = rooms
+        .iter()
+        .map(|room| format_room(context, room, titles.get(&room.room), &people, &names))
+        .collect();
     if let [lobby] = rooms
         && lobby.members == 0
     {
@@ -149,13 +153,14 @@ fn format_room(
     room: &RoomSummary,
     shown: Option<&Title>,
     people: &People,
+    names: &RoomNames,
 ) -> String {
     let new = match (room.unread, room.mentions) {
         (0, _) => String::new(),
         (unread, 0) => format!("{unread} new, "),
         (unread, mentions) => format!("{unread} new, {mentions} to you, "),
     };
-    let title = room_title(room, people, &context.room_names());
+    let title = room_title(room, people, names);
     let latest = latest(room, people);
     let sealed = if context.is_encrypted(&room.room) { ", end-to-end encrypted" } else { "" };
     if room.direct.is_some() {
