@@ -8,11 +8,12 @@ use crate::store::RoomRecord;
 use outvote_chat_core::sealed::{
     DecryptedMessage, EncryptedMessage, MessageSecret, SEALED_NOTE, TitleEntry, is_random_name,
 };
-use outvote_chat_core::view::targets_another_entry;
+use outvote_chat_core::view::{subject_of, targets_another_entry};
 use outvote_chat_core::{EntryView, FIRST_NOTE, PollTag, RoomSummary, Vote};
 use outvote_sdk::protocol::{Sequence, encode};
 use outvote_sdk::{Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 /// Placeholder content that clients do not display: a reaction without a target message.
 pub(crate) const HIDDEN_CONTENT: [u8; 1] = [2];
@@ -286,6 +287,27 @@ impl Reader {
             Some(device) if !entries.is_empty() => device.decrypt(room, entries).await,
             _ => Ok(entries),
         }
+    }
+
+    /// Decrypts the edits, reactions and deletion notices whose subjects are among these indices.
+    /// Verifying signatures is most of the work, so other entries are dropped before that.
+    pub(crate) async fn decrypt_updates(
+        &self,
+        room: &str,
+        mut entries: Vec<EntryView>,
+        subjects: &Range<u64>,
+    ) -> Result<Vec<EntryView>, Error> {
+        if let Some(device) = Device::of(self) {
+            // An entry whose key is missing stays, because `decrypt` fetches new keys.
+            let claimed_subject = |entry: &EntryView| {
+                let message = EncryptedMessage::read(&entry.content)?;
+                message.unverified_subject(&device.secret(room, &message)?)
+            };
+            entries.retain(|entry| claimed_subject(entry).is_none_or(|index| subjects.contains(&index)));
+        }
+        let mut updates = self.decrypt(room, entries).await?;
+        updates.retain(|update| subject_of(update).is_some_and(|index| subjects.contains(&index)));
+        Ok(updates)
     }
 
     /// Returns the secret that decrypts only this entry, if the entry is encrypted.

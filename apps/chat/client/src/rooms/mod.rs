@@ -24,6 +24,7 @@ mod resolve;
 mod successor;
 mod unconfirmed;
 mod unread;
+mod updates;
 mod upload;
 
 pub use crate::store::RoomNames;

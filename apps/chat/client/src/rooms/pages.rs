@@ -5,6 +5,7 @@
 //! entries, and a second pass applies them to each page of messages. A text that follows a later
 //! entry (U17) moves to that entry's page.
 
+use super::updates::UpdateSearch;
 use crate::error::Error;
 use crate::session::Reader;
 use outvote_chat_core::view::{
@@ -14,6 +15,7 @@ use outvote_chat_core::{EntryView, MAX_PAGE};
 use outvote_sdk::PublicKey;
 use outvote_sdk::protocol::{decode, encode};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 
 /// The pages of a room, oldest first.
 pub struct Pages<'r> {
@@ -32,7 +34,8 @@ pub struct Pages<'r> {
     /// Edits, reactions and deletions by the index of their subject and their own. They are kept
     /// encoded, which takes a fraction of the memory.
     updates: BTreeMap<(u64, u64), Box<[u8]>>,
-    /// The names of all authors on these pages.
+    search: UpdateSearch,
+    /// The names of all authors on the pages that [`Pages::latest`] has prepared.
     pub authors: BTreeMap<PublicKey, String>,
 }
 
@@ -49,6 +52,23 @@ pub struct Page {
 }
 
 impl<'r> Pages<'r> {
+    /// Prepares to read the parts of a room that are passed to [`Pages::select`].
+    #[must_use]
+    pub fn new(reader: &'r Reader, room: &'r str) -> Self {
+        Self {
+            reader,
+            room,
+            next: 0,
+            end: 0,
+            ahead: VecDeque::new(),
+            behind: Vec::new(),
+            held: BTreeMap::new(),
+            updates: BTreeMap::new(),
+            search: UpdateSearch::default(),
+            authors: BTreeMap::new(),
+        }
+    }
+
     /// Prepares to read the latest `limit` messages before the index `before`.
     pub async fn latest(
         reader: &'r Reader,
@@ -58,40 +78,44 @@ impl<'r> Pages<'r> {
     ) -> Result<Self, Error> {
         let (newest, ..) = reader.stored_entries(room, (before, None), MAX_PAGE).await?;
         let end = newest.last().map_or(0, |last| last.index + 1);
-        let mut pages = Self {
-            reader,
-            room,
-            next: 0,
-            end,
-            ahead: VecDeque::new(),
-            behind: Vec::new(),
-            held: BTreeMap::new(),
-            updates: BTreeMap::new(),
-            authors: BTreeMap::new(),
-        };
-        if let Some(last) = newest.last().filter(|_| before.is_some()) {
-            pages.scan_later(last).await?;
-        }
+        let last_time_us = newest.last().map(|last| last.time_us);
+        let mut pages = Self { end, ..Self::new(reader, room) };
         if limit >= end && newest.first().is_some_and(|first| first.index > 0) {
             pages.scan_all().await?;
         } else {
             pages.scan_backwards(newest, limit).await?;
         }
+        if let Some(last_time_us) = last_time_us.filter(|_| before.is_some()) {
+            let first = pages.ahead.front().and_then(|(stored, _)| stored.first());
+            let subjects = first.map_or(0, |first| first.index)..end;
+            pages.scan_updates(end, subjects, last_time_us).await?;
+        }
         Ok(pages)
     }
 
-    /// Collects the edits and reactions after the `last` wanted entry, for as long as that entry
-    /// could be edited.
-    async fn scan_later(&mut self, last: &EntryView) -> Result<(), Error> {
-        let until_us = last.time_us.saturating_add(EDITABLE_US);
-        let mut after = Some(last.index);
-        while after.is_some() {
-            let (mut stored, ..) = self.reader.stored_entries(self.room, (None, after), MAX_PAGE).await?;
-            let newest = stored.last().filter(|entry| Some(entry.index) > after && entry.time_us <= until_us);
-            after = newest.map(|entry| entry.index);
-            stored.retain(targets_another_entry);
-            let entries = self.reader.decrypt(self.room, stored).await?;
-            self.collect(&entries);
+    /// Fetches the entries with these indices, which [`Pages::next`] then returns. Select ranges in
+    /// ascending order, and read each to its end. The room is then searched for edits only once.
+    pub async fn select(&mut self, range: Range<u64>) -> Result<(), Error> {
+        self.next = range.start;
+        self.end = range.end;
+        self.fetch_through(range.end).await?;
+        let last = self.ahead.back().and_then(|(stored, _)| stored.last());
+        let Some(last_time_us) = last.map(|last| last.time_us) else { return Ok(()) };
+        self.scan_updates(range.start, range.start..u64::MAX, last_time_us).await
+    }
+
+    /// Collects the edits and reactions of `subjects` from the index `from` on, for as long as a
+    /// message of the time `last_time_us` could be edited.
+    async fn scan_updates(
+        &mut self,
+        from: u64,
+        subjects: Range<u64>,
+        last_time_us: u64,
+    ) -> Result<(), Error> {
+        let until_us = last_time_us.saturating_add(EDITABLE_US);
+        self.search.skip_to(from);
+        while let Some(updates) = self.search.next_page(self.reader, self.room, &subjects, until_us).await? {
+            self.collect(&updates);
         }
         Ok(())
     }

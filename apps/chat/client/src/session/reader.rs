@@ -295,7 +295,7 @@ impl Reader {
     }
 
     /// Returns true if the chat has rules version 1, which is read with other queries.
-    pub(super) async fn has_first_rules(&self) -> Result<bool, Error> {
+    pub(crate) async fn has_first_rules(&self) -> Result<bool, Error> {
         Ok(rules_version(&self.client).await? == 1)
     }
 

@@ -530,6 +530,16 @@ pub enum ChatAnswer {
         #[serde(serialize_with = "super::hex_keys")]
         people: Vec<PublicKey>,
     } = 232,
+    /// A page of a room's edits, reactions and deletion notices.
+    Updates {
+        /// Those among the examined entries, and the encrypted entries that may be such. The list
+        /// can be empty although more pages follow.
+        entries: Vec<EntryView>,
+        /// The index of the first entry that was not examined, or `None` at the end of the room.
+        next: Option<u64>,
+        /// The time of the last examined entry, or 0 if there was none.
+        last_time_us: u64,
+    } = 233,
 }
 
 /// The reason why a response could not be parsed as a successful [`ChatAnswer`].

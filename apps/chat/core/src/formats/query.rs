@@ -329,6 +329,15 @@ pub enum ChatQuestion {
     /// Lists the users whose names already looked alike when the chat began to refuse such names.
     /// It must be signed. Returns [`crate::ChatAnswer::Twins`].
     Twins {} = 232,
+    /// Fetches a page of a room's edits, reactions and deletion notices, oldest first. Returns
+    /// [`crate::ChatAnswer::Updates`].
+    Updates {
+        /// The room's name.
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
+        room: String,
+        /// The index of the first entry to examine. Pass the previous page's `next` to continue.
+        from: u64,
+    } = 233,
 }
 
 impl ChatQuestion {

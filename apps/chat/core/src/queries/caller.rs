@@ -2,7 +2,7 @@
 
 use super::{
     Result, access, answer_as_claimed, blobs, decode, devices, entries, files, invitations, page, people,
-    sealing, summary, titles, usage, users,
+    sealing, summary, titles, updates, usage, users,
 };
 use crate::formats::{ChatAnswer, ChatQuestion, GivenApproval, Refusal};
 use crate::keys::NameKind;
@@ -167,6 +167,7 @@ fn answer_to(caller: Caller, query: ChatQuestion, state: Records<'_>) -> Result 
             let window = super::history::Window { before, after, limit: page(limit) };
             entries::page(&caller.load_room(&room, state)?, &window, state)
         }
+        ChatQuestion::Updates { room, from } => updates::page(&caller.load_room(&room, state)?, from, state),
         ChatQuestion::People { room, after, limit } => {
             people::of_room(&caller.load_room(&room, state)?, after, page(limit), state)
         }

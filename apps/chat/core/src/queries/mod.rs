@@ -19,6 +19,7 @@ mod sealing;
 pub mod subscriptions;
 mod summary;
 mod titles;
+mod updates;
 mod usage;
 mod users;
 pub mod writers;
@@ -45,6 +46,8 @@ pub(crate) fn decode(bytes: &[u8], state: Records<'_>) -> std::result::Result<Ch
             state.rules().map(Rules::has_polls_and_profiles)
         }
         ChatQuestion::Twins {} => state.rules().map(Rules::refuses_similar_names),
+        // G92: it belongs to no rules version, so a block rejects it as earlier releases do.
+        ChatQuestion::Updates { .. } => Ok(!state.0.is_ordered()),
         _ => Ok(true),
     };
     match ChatQuestion::decode(bytes) {

@@ -1,6 +1,6 @@
 //! The record types that are stored in the chat's state.
 
-use crate::formats::{Access, Content, InvitationState, Opens, Role};
+use crate::formats::{Access, Content, EntryView, InvitationState, Opens, Role};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_sdk::PublicKey;
 use outvote_sdk::protocol::{Sequence, WallTime, encode};
@@ -74,6 +74,21 @@ impl RoomEntry {
         Self {
             message: Message { deleted: true, ..self.message },
             body: EntryContent { notify: Vec::new(), content: kind },
+        }
+    }
+
+    /// Converts the entry to the form in which queries return it. `author` is its author's name.
+    pub(crate) fn into_view(self, index: u64, author: String) -> EntryView {
+        EntryView {
+            index,
+            sequence: self.message.sequence.0,
+            position: self.message.position,
+            author,
+            key: self.message.author,
+            time_us: self.message.time.0,
+            notify: self.body.notify,
+            content: self.body.content,
+            hidden: self.message.deleted,
         }
     }
 

@@ -52,17 +52,8 @@ impl Records<'_> {
         name_of: impl FnOnce(&PublicKey) -> Result<String, Refusal>,
     ) -> Result<EntryView, Refusal> {
         let entry = self.entry(room, index)?;
-        Ok(EntryView {
-            index,
-            sequence: entry.message.sequence.0,
-            position: entry.message.position,
-            author: name_of(&entry.message.author)?,
-            key: entry.message.author,
-            time_us: entry.message.time.0,
-            notify: entry.body.notify,
-            content: entry.body.content,
-            hidden: entry.message.deleted,
-        })
+        let author = name_of(&entry.message.author)?;
+        Ok(entry.into_view(index, author))
     }
 
     pub(crate) fn newest_revision(&self) -> Result<u64, Refusal> {

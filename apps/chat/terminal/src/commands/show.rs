@@ -13,8 +13,8 @@ use outvote::PublicKey;
 use outvote_chat::import::LogTime;
 use outvote_chat::sealed::MessageSecret;
 use outvote_chat::terminal::{escape_lines, escape_name};
-use outvote_chat::view::{Item, People, Timeline, subject_of, targets_another_entry};
-use outvote_chat::{ChatAnswer, ChatQuestion, EntryView, MAX_PAGE};
+use outvote_chat::view::{Item, People, Timeline};
+use outvote_chat::{ChatAnswer, ChatQuestion, EntryView};
 use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_operator::unstable::console::replace_file;
 use std::collections::BTreeMap;
@@ -92,7 +92,6 @@ impl Show {
 }
 
 /// Returns a timeline of one message with its edits and reactions, and the names of their authors.
-/// It searches the whole rest of the room, because replicas cannot read encrypted references.
 pub(super) async fn timeline_of(
     reader: &Reader,
     room: &str,
@@ -102,20 +101,11 @@ pub(super) async fn timeline_of(
     let mut names = BTreeMap::from([(message.key, message.author.clone())]);
     let mut timeline = Timeline::default();
     timeline.take(message);
-    let mut next = index + 1;
-    loop {
-        let (mut page, end, _) = reader.stored_entries(room, (None, Some(next - 1)), MAX_PAGE).await?;
-        next = page.last().map_or(end, |last| last.index + 1);
-        page.retain(targets_another_entry);
-        let opened = reader.decrypt(room, page).await?;
-        for entry in opened.into_iter().filter(|entry| subject_of(entry) == Some(index)) {
-            names.insert(entry.key, entry.author.clone());
-            timeline.take(entry);
-        }
-        if next >= end {
-            return Ok((timeline, names));
-        }
+    for update in reader.updates_of(room, index).await? {
+        names.insert(update.key, update.author.clone());
+        timeline.take(update);
     }
+    Ok((timeline, names))
 }
 
 /// Formats the hint on how to decrypt a receipt's message. It is empty if the message is not

@@ -38,6 +38,7 @@ fn example(world: &World, role: Role, kind: &Query, name: &str) -> Query {
         Query::IndexAt { .. } => Query::IndexAt { room, sequence: Sequence(1) },
         Query::MyRooms { .. } => my_rooms(),
         Query::Entries { .. } => secret_entry(world, name),
+        Query::Updates { .. } => Query::Updates { room, from: 0 },
         Query::People { .. } => Query::People { room, after: None, limit: 0 },
         Query::Directory { .. } => Query::Directory { starts_with: String::new(), after: None, limit: 0 },
         Query::File { .. } => Query::File { room, author: host, file: Digest::of(FILE), from: 0 },

@@ -107,6 +107,21 @@ fn ordered_signed_queries_are_hidden_from_non_members() {
     assert_eq!(asked.iter().map(is_shown).collect::<Vec<_>>(), [false, true, false, true]);
 }
 
+// G3, G92
+#[test]
+fn an_ordered_query_for_updates_gets_the_response_of_an_unknown_query() {
+    let demo = Committee { genesis_salt: salt_with_rules_version([7; 32], 6), demo: true, ..committee() };
+    let mut replica = BlockSandbox::new(Chat, &demo);
+    let register = does(&ChatOperation::Register { name: "ada".into() });
+    let entries = asks(&ChatQuestion::Entries { room: "lobby".into(), before: None, after: None, limit: 0 });
+    let updates = asks(&ChatQuestion::Updates { room: "lobby".into(), from: 0 });
+    let unknown = Operation { payload: Blob::new(vec![255]).unwrap(), ..updates.clone() };
+    replica.execute(vec![request(1, 1, vec![register])]);
+    let results = replica.execute(vec![request(1, 2, vec![entries, updates, unknown])]);
+    assert_eq!(results.iter().map(is_done).collect::<Vec<_>>(), [true, false, false]);
+    assert_eq!(results[1].answer, results[2].answer);
+}
+
 // G3, G56
 #[test]
 pub(super) fn a_demo_conceals_set_push_from_rules_version_6() {

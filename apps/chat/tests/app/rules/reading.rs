@@ -2,7 +2,7 @@
 //! and a short time.
 
 use super::town::{Town, committee, person, refused, text};
-use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, ReadMark};
+use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark};
 use outvote_sdk::PublicKey;
 use outvote_sdk::committee::Committee;
 use outvote_sdk::keys::Signature;
@@ -26,6 +26,7 @@ fn queries(name: &str, reader: PublicKey) -> Vec<ChatQuestion> {
         ChatQuestion::Head { room: room() },
         ChatQuestion::IndexAt { room: room(), sequence: Sequence(1) },
         ChatQuestion::Entries { room: room(), before: None, after: None, limit: 0 },
+        ChatQuestion::Updates { room: room(), from: 0 },
         ChatQuestion::People { room: room(), after: None, limit: 0 },
         ChatQuestion::Summary { mark: ReadMark { room: room(), next: 0 } },
     ]
@@ -174,4 +175,36 @@ fn the_room_list_is_the_same_with_and_without_thousands_of_private_rooms() {
     let after = names(pages(&town));
     assert_eq!(after[2], (vec!["a".into(), "lobby".into()], Some("lobby".into())));
     assert_eq!(after, names(before));
+}
+
+// G92
+#[test]
+fn updates_are_returned_without_the_messages_between_them() {
+    let mut town = town();
+    let ada = person(1);
+    let mut say = |content: Content| match town.say(&ada, "attic", &content) {
+        Ok(ChatAnswer::Posted { index, .. }) => index,
+        other => panic!("{other:?}"),
+    };
+    let index = say(text("old"));
+    let mut expected = vec![say(Content::Edit { index, text: "new".into() })];
+    // More reactions than fit in one response, and then more messages than one query examines.
+    expected.extend((0..500).map(|_| say(Content::Reaction { index, symbol: "+1".into(), is_on: true })));
+    let last = (0..5100).fold(0, |_, _| say(text("hi")));
+    town.hide(&ada, "attic", last).unwrap();
+    expected.push(last + 1);
+
+    let mut pages = Vec::new();
+    let mut position = Some(0);
+    while let Some(from) = position {
+        let answer = town.ask_as(&ada, &ChatQuestion::Updates { room: attic(), from });
+        let Ok(ChatAnswer::Updates { entries, next, last_time_us }) = answer else { panic!("{answer:?}") };
+        assert!(entries.iter().all(|entry| entry.author == "ada" && entry.time_us <= last_time_us));
+        pages.push(entries.iter().map(|entry| entry.index).collect::<Vec<_>>());
+        position = next;
+    }
+    assert_eq!(pages.iter().map(Vec::len).collect::<Vec<_>>(), [500, 1, 1]);
+    assert_eq!(pages.concat(), expected);
+    let beyond = town.ask_as(&ada, &ChatQuestion::Updates { room: attic(), from: u64::MAX });
+    assert_eq!(beyond, Ok(ChatAnswer::Updates { entries: Vec::new(), next: None, last_time_us: 0 }));
 }

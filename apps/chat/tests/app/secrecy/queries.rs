@@ -121,6 +121,7 @@ pub(super) fn every_kind(target: &Target, page: &Page, caller: Option<PublicKey>
         ChatQuestion::Picture { person: creator },
         ChatQuestion::Twins {},
         ChatQuestion::Poll { room: room(), index: target.poll, after: index },
+        ChatQuestion::Updates { room: room(), from: index },
         // A stranger and a replica wrap these two, and the caller may wrap them once more.
         signed(&entries, &KeyPair::from_seed([77; 32])),
         vouched(&entries),

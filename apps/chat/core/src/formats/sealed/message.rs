@@ -7,7 +7,7 @@
 use super::keys::RoomKey;
 use super::lines::{NOTEBOOK_KIND, TITLE_KIND};
 use super::primitives::{decrypt, encrypt, expand, extract, random};
-use crate::formats::FIRST_NOTE;
+use crate::formats::{Content, FIRST_NOTE};
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_sdk::keys::Signature;
@@ -182,6 +182,17 @@ impl<'a> EncryptedMessage<'a> {
                 verdicts.next()?.then_some(DecryptedMessage { device, content })
             })
             .collect()
+    }
+
+    /// Returns the index of the entry that an edit or a reaction claims to refer to. The signature
+    /// is not verified, so use the index only to decide whether to [open](Self::open) the message.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unverified_subject(&self, secret: &MessageSecret) -> Option<u64> {
+        match Content::read(&self.decrypt_unverified(secret)?.1)? {
+            Content::Edit { index, .. } | Content::Reaction { index, .. } => Some(index),
+            _ => None,
+        }
     }
 
     /// Returns the content of a well-formed message, and its unverified signature.
