@@ -11,17 +11,21 @@ use std::collections::BTreeSet;
 
 /// A deleted message's index and commit time.
 type Place = (u64, u64);
+/// The block and the author of a message. They stand for its request.
+pub(super) type Request = (u64, PublicKey);
 
 /// The runs of deleted messages that border on an imported one.
 #[derive(Default)]
 pub(super) struct Gaps {
     gaps: Vec<Gap>,
-    /// The block and the author of the last message. They stand for its request.
-    request: (u64, PublicKey),
+    /// The request of the last message.
+    request: Request,
     /// The last imported message of that request that still exists.
     previous: Option<Neighbour>,
     /// The deleted messages at the start of that request, while it has shown no other.
     leading: Vec<Place>,
+    /// The request of the last message that still exists, if that was imported and then skipped.
+    skipped: Option<Request>,
 }
 
 #[derive(Clone)]
@@ -38,9 +42,21 @@ struct Gap {
 }
 
 impl Gaps {
+    /// Skips messages that are in none of the files, and so are nobody's neighbours. `request` has
+    /// posted the last of them, if that was imported.
+    pub(super) fn skip(&mut self, request: Option<Request>) {
+        self.previous = None;
+        self.leading.clear();
+        self.skipped = request;
+    }
+
     /// Takes the room's next message.
     pub(super) fn take(&mut self, message: &MessageItem) {
         let request = (message.sequence, message.key);
+        self.skipped = self.skipped.filter(|skipped| *skipped == request && message.is_deleted);
+        if self.skipped.is_some() {
+            return;
+        }
         if std::mem::replace(&mut self.request, request) != request {
             self.previous = None;
             self.leading.clear();

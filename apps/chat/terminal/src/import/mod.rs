@@ -14,6 +14,7 @@ mod names;
 mod parsed;
 mod report;
 mod room;
+mod room_index;
 mod source;
 mod telegram;
 mod whatsapp;
@@ -38,6 +39,7 @@ use outvote_operator::unstable::commands::StopSignal;
 use outvote_operator::unstable::console::{Output, bar, confirm, note};
 use report::{Run, Summary};
 use room::Found;
+use room_index::RoomIndex;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
@@ -293,8 +295,14 @@ impl Import {
             Found::default()
         } else {
             let is_private = audience.privacy != Privacy::Public;
-            room::read(reader, &self.room, is_private, &keys.used_by_imports(&identities), posters_name)
-                .await?
+            let imports = keys.used_by_imports(&identities);
+            let mut index = RoomIndex::load(&context.folder, reader, &self.room, &logs).await?;
+            let found =
+                room::read(reader, &self.room, is_private, &imports, posters_name, &mut index).await?;
+            if !self.dry_run {
+                index.save()?;
+            }
+            found
         };
         if poster.is_some() {
             deleted.recognised = gaps.fill(&logs.messages, &mut posted);

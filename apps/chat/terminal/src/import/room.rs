@@ -1,15 +1,16 @@
 //! Reads the existing messages of the target room, so that the import can skip duplicates.
 
 use super::deleted_gaps::Gaps;
+use super::room_index::{Part, RoomIndex, Survey};
 use crate::error::CommandError;
 use crate::old_receipts::OldReceipts;
 use crate::output::counted;
-use crate::parsers::Posted;
+use crate::parsers::{MessageTime, Posted};
 use outvote::PublicKey;
 use outvote::protocol::Sequence;
 use outvote_chat::import::ImportPlan;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::view::{Item, MessageItem};
+use outvote_chat::view::{Item, MessageItem, Timeline};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, Role};
 use outvote_chat_client::rooms::Pages;
 use outvote_chat_client::send_queue::Importer;
@@ -75,13 +76,15 @@ pub(super) fn private_room_error(room: &str) -> CommandError {
 }
 
 /// Reads the messages of an existing room. `imports` are the keys that earlier imports used, and
-/// until when. `importer` is the user who posts all messages, if the nicks get no keys.
+/// until when. `importer` is the user who posts all messages, if the nicks get no keys. The
+/// parts that `index` rules out are skipped, and the others are recorded in it.
 pub(super) async fn read(
     reader: &Reader,
     room: &str,
     is_private_room: bool,
     imports: &BTreeMap<PublicKey, u64>,
     importer: Option<&str>,
+    index: &mut RoomIndex,
 ) -> Result<Found, CommandError> {
     let mark = ReadMark { room: room.into(), next: u64::MAX };
     if is_private_room && importer.is_none() {
@@ -94,41 +97,30 @@ pub(super) async fn read(
             return Err(private_room_error(room));
         }
     }
-    let mut posted = Posted::default();
-    let mut deleted = Deleted::default();
-    let mut forgotten = 0;
     let receipts = OldReceipts::new(reader, room);
-    let mut too_old = 0;
-    let mut gaps = Gaps::default();
-    let mut pages = Pages::latest(reader, room, None, u64::MAX).await?;
-    while let Some(page) = pages.next().await? {
-        for item in page.items {
-            let Item::Message(message) = item else { continue };
-            gaps.take(&message);
-            let is_import = imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
-            let is_shown = message.is_deleted && importer.is_none();
-            let hidden = if is_shown { deleted_text(reader, &receipts, &message).await } else { None };
-            let is_gone = reader.block(message.sequence).is_some_and(|block| receipts.is_forgotten(block));
-            too_old += usize::from(is_shown && is_gone);
-            if message.is_deleted {
-                let place = (message.index, message.time_us);
-                let block = reader.block(message.sequence).filter(|_| importer == Some(&message.author));
-                deleted.all.insert(place);
-                deleted.own.extend(block.map(|block| (place, (message.index, block, message.position))));
-            }
-            let nick = message.nick.as_ref().unwrap_or(&message.author);
-            forgotten += u64::from(message.is_deleted && reader.block(message.sequence).is_none());
-            // A log may contain the original text or the edited one.
-            for text in
-                [hidden.unwrap_or_else(|| message.text_with_file_name())].iter().chain(&message.first_text)
-            {
-                match message.said_us {
-                    Some(said_us) => posted.add_imported(nick, text, said_us),
-                    None => posted.add(nick, text, message.time_us, is_import),
-                }
+    let found = Found { is_private_room, ..Found::default() };
+    let mut collector = Collector { reader, receipts, imports, importer, found, forgotten: 0, too_old: 0 };
+    let mut pages = Pages::new(reader, room);
+    for range in index.ranges() {
+        let first = range.start;
+        if let Some(part) = index.skippable(first) {
+            collector.skip(part).await;
+            continue;
+        }
+        let mut survey = Survey::default();
+        pages.select(range).await?;
+        while let Some(page) = pages.next().await? {
+            survey.take_entries(&page.stored, &page.entries);
+            for item in page.items {
+                let Item::Message(message) = item else { continue };
+                collector.found.gaps.take(&message);
+                let times = collector.take(&message).await;
+                survey.take_message(&message, &times);
             }
         }
+        index.record(first, survey);
     }
+    let Collector { found, forgotten, too_old, .. } = collector;
     if forgotten > 0 {
         let count = counted(forgotten, "deleted message");
         note(&format!(
@@ -138,7 +130,62 @@ pub(super) async fn read(
         ));
     }
     note_too_old(too_old);
-    Ok(Found { posted, is_private_room, deleted, gaps })
+    Ok(found)
+}
+
+/// Collects a room's messages for [`read`].
+struct Collector<'a> {
+    reader: &'a Reader,
+    receipts: OldReceipts,
+    imports: &'a BTreeMap<PublicKey, u64>,
+    importer: Option<&'a str>,
+    found: Found,
+    /// The number of deleted messages from an earlier cluster.
+    forgotten: u64,
+    /// The number of deleted messages whose blocks the replicas no longer store.
+    too_old: usize,
+}
+
+impl Collector<'_> {
+    /// Takes the next message, and returns the times with which its texts are compared.
+    async fn take(&mut self, message: &MessageItem) -> Vec<MessageTime> {
+        let block = self.reader.block(message.sequence);
+        let is_import = self.imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
+        let is_shown = message.is_deleted && self.importer.is_none();
+        let hidden = if is_shown { deleted_text(self.reader, &self.receipts, message).await } else { None };
+        self.too_old += usize::from(is_shown && block.is_some_and(|block| self.receipts.is_forgotten(block)));
+        self.forgotten += u64::from(message.is_deleted && block.is_none());
+        let Found { posted, deleted, .. } = &mut self.found;
+        if message.is_deleted {
+            let place = (message.index, message.time_us);
+            let block = block.filter(|_| self.importer == Some(message.author.as_str()));
+            deleted.all.insert(place);
+            deleted.own.extend(block.map(|block| (place, (message.index, block, message.position))));
+        }
+        let nick = message.nick.as_ref().unwrap_or(&message.author);
+        let current = hidden.unwrap_or_else(|| message.text_with_file_name());
+        let add = |text: &String| match message.said_us {
+            Some(said_us) => posted.add_imported(nick, text, said_us),
+            None => posted.add(nick, text, message.time_us, is_import),
+        };
+        // A log may contain the original text or the edited one.
+        std::iter::once(&current).chain(&message.first_text).map(add).collect()
+    }
+
+    /// Takes a part of the room that has none of the imported days, without reading it.
+    async fn skip(&mut self, part: &Part) {
+        let mut timeline = Timeline::default();
+        part.deleted.iter().for_each(|entry| timeline.take(entry.clone()));
+        for entry in &part.deleted {
+            if let Some(Item::Message(message)) = timeline.item(entry.index) {
+                self.take(&message).await;
+            }
+        }
+        if part.has_imports {
+            self.found.posted.skip_imported();
+        }
+        self.found.gaps.skip(part.last_request);
+    }
 }
 
 /// Warns that deleted messages may be posted again, because nothing is left of their text.

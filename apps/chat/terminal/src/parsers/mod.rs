@@ -21,7 +21,7 @@ pub use format::{DETECTION_BYTES, Format};
 pub use lines::{ImportError, ImportErrorKind, LogLines, MAX_LINE_BYTES, parse_line};
 pub use messenger::messenger_messages;
 pub(crate) use namesakes::tag_namesakes;
-pub use posted::{Posted, log_name, without_importer};
+pub use posted::{MessageTime, Posted, log_name, without_importer};
 pub use repeated_export::Differences;
 pub use transcript::{ANNOTATION_PREFIX, agreed_heading, log_heading};
 pub use twelve_hours::{ClockTurn, TwelveHours};

@@ -4,7 +4,7 @@ use super::decode::{restore_escaped, without_formatting};
 use super::forms::without_signs;
 use super::namesakes::without_tag;
 use super::repeated_export::{Comparable, Differences, find_copies};
-use outvote_chat::import::{LogTime, Message, read_stamp};
+use outvote_chat::import::{LogDay, LogTime, Message, read_stamp};
 use outvote_chat::view::VIA;
 use outvote_chat::{MAX_NAME_BYTES, composed, is_name};
 use outvote_text::escape;
@@ -16,13 +16,23 @@ const LOG_NAME: &str = " (log";
 
 /// The best known time of a message that is already in the room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum MessageTime {
+pub enum MessageTime {
     /// The message was imported with this timestamp from its log.
     Log(LogTime),
     /// The message was written in this chat, and has its block's timestamp.
     Block(LogTime),
     /// The message was imported without a timestamp.
     Unknown,
+}
+
+impl MessageTime {
+    /// Returns the only day on which a log can have the message, or `None` if any day is possible.
+    pub(crate) const fn day(self) -> Option<LogDay> {
+        match self {
+            Self::Log(time) | Self::Block(time) => time.day,
+            Self::Unknown => None,
+        }
+    }
 }
 
 type Fit = fn(MessageTime, LogTime) -> Option<u8>;
@@ -50,23 +60,29 @@ pub struct Posted {
 impl Posted {
     /// Adds an existing message of the room. `is_import` is true if an import created the author's
     /// key. Early imports stored no timestamps, so such a message may lack its original time.
-    pub fn add(&mut self, author: &str, text: &str, time_us: u64, is_import: bool) {
+    pub fn add(&mut self, author: &str, text: &str, time_us: u64, is_import: bool) -> MessageTime {
         let (when, text) = match read_stamp(text) {
             Some((time, text)) => (MessageTime::Log(time), text),
             None if is_import => (MessageTime::Unknown, text),
             None => (MessageTime::Block(LogTime::of_agreed(time_us)), text),
         };
-        self.push(author, text, when);
+        self.push(author, text, when)
     }
 
     /// Adds an existing message whose content includes its `original_time`.
-    pub fn add_imported(&mut self, author: &str, text: &str, said_us: u64) {
-        self.push(author, text, MessageTime::Log(LogTime::from_original_time(said_us)));
+    pub fn add_imported(&mut self, author: &str, text: &str, said_us: u64) -> MessageTime {
+        self.push(author, text, MessageTime::Log(LogTime::from_original_time(said_us)))
     }
 
-    fn push(&mut self, author: &str, text: &str, when: MessageTime) {
+    /// Notes that the room has imported messages at this point, which no log can match.
+    pub(crate) const fn skip_imported(&mut self) {
+        self.imported += 1;
+    }
+
+    fn push(&mut self, author: &str, text: &str, when: MessageTime) -> MessageTime {
         self.imported += usize::from(matches!(when, MessageTime::Log(_)));
         self.lines.entry(key(author, text)).or_default().push(Line { when, imported: self.imported, log: 0 });
+        when
     }
 
     /// Returns the messages of one log that are not yet in the room. They are added to the index,
@@ -164,7 +180,7 @@ impl Posted {
 }
 
 /// Scores how well an existing message's time matches a log's timestamp. Higher is better, and
-/// `None` means no match.
+/// `None` means no match. An import skips parts of the room, so the days of a match must agree.
 fn fit(when: MessageTime, time: LogTime) -> Option<u8> {
     match when {
         MessageTime::Log(sent_at) if sent_at == time => Some(3),

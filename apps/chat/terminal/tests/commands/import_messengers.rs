@@ -56,7 +56,9 @@ fn private_conversations_are_imported_whole_and_stay_private() {
     telegram_senders_with_one_name_stay_apart(&demo);
     a_deleted_message_stays_deleted(&demo);
     pages_within_one_block_have_every_message_and_its_edits(&demo);
-    replicas_learn_neither_the_title_nor_the_subject_of_a_reply(&demo);
+    let replicas = LyingReplicas::in_front_of(&demo);
+    replicas_learn_neither_the_title_nor_the_subject_of_a_reply(&replicas);
+    a_long_room_is_not_read_for_another_day_or_an_old_message(&demo, &replicas);
 }
 
 fn pages_within_one_block_have_every_message_and_its_edits(demo: &Demo) {
@@ -105,8 +107,7 @@ fn telegram_senders_with_one_name_stay_apart(demo: &Demo) {
     until_is(&expected, || conversation(demo, "debts"));
 }
 
-fn replicas_learn_neither_the_title_nor_the_subject_of_a_reply(demo: &Demo) {
-    let replicas = LyingReplicas::in_front_of(demo);
+fn replicas_learn_neither_the_title_nor_the_subject_of_a_reply(replicas: &LyingReplicas<'_>) {
     let title = "surprise party";
     replicas.done("eve", &["register", "eve"]);
     replicas.done("eve", &["import", "chat.txt", "--room", title, "--dry-run"]);
@@ -125,6 +126,37 @@ fn replicas_learn_neither_the_title_nor_the_subject_of_a_reply(demo: &Demo) {
     assert!(unchanged.contains("already has this text"), "{unchanged}");
     let singles_it_out = |query: &ChatQuestion| matches!(query, ChatQuestion::Entries { before, limit, .. } if *before == Some(index + 1) && *limit < MAX_PAGE);
     assert_eq!(replicas.count_queries(singles_it_out), 0);
+    assert_eq!(replicas.count_queries(|query| matches!(query, ChatQuestion::Updates { from: 1.., .. })), 0);
+}
+
+// G92
+fn a_long_room_is_not_read_for_another_day_or_an_old_message(demo: &Demo, replicas: &LyingReplicas<'_>) {
+    let import_day = |day: u8, count: usize| {
+        let name = format!("2025-12-{day:02}.log");
+        let lines: Vec<String> = (0..count).map(|number| format!("[10:00] <oak> line {number}\n")).collect();
+        write(demo, &name, &lines.concat());
+        replicas.json("eve", &["import", &name, "--room", "days"])["posted"].as_u64().unwrap()
+    };
+    let reads_of_the_middle = || {
+        replicas.count_queries(|query| matches!(query, ChatQuestion::Entries { after: Some(400..999), .. }))
+    };
+    assert_eq!(import_day(1, 1020), 1020);
+    replicas.done("eve", &["delete", "days", "700"]);
+    replicas.done("eve", &["edit", "days", "100", "corrected"]);
+    replicas.done("eve", &["react", "days", "101", "+1"]);
+    assert_eq!(import_day(2, 1), 1);
+
+    let reads = reads_of_the_middle();
+    assert_eq!([import_day(3, 2), import_day(3, 2), import_day(2, 2)], [2, 0, 1]);
+    assert_eq!(replicas.json("eve", &["show", "days", "100"])["text"], "corrected");
+    let page = replicas.json("eve", &["history", "days", "--limit", "2", "--before-message", "102"]);
+    assert_eq!(page["messages"][0]["text"], "corrected");
+    assert_eq!(page["messages"][1]["reactions"][0]["symbol"], "+1");
+    assert_eq!(reads_of_the_middle(), reads);
+
+    // Neither the edited message nor the deleted one returns when the first day has grown.
+    assert_eq!(import_day(1, 1021), 1);
+    assert!(reads_of_the_middle() > reads);
 }
 
 fn whatsapp_creates_an_encrypted_room(demo: &Demo) {
