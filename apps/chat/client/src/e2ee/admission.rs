@@ -19,12 +19,9 @@ impl Device {
         person: PublicKey,
         has_history: bool,
     ) -> Result<Sent, Error> {
-        let EncryptionStatus { room, id: previous, first_key, .. } = state.seal;
-        self.fetch_lists([person].into()).await?;
-        let list = self.lists(&person).number();
-        let first_key = if has_history { first_key } else { FROM_NOW_ON };
-        let operation = ChatOperation::Admit { room: room.clone(), previous, person, list, first_key };
-        let sent = session.submit(Some(&self.keys), &operation).await?;
+        let first_key = if has_history { state.seal.first_key } else { FROM_NOW_ON };
+        let sent = self.submit_admission(session, &state.seal, person, first_key).await?;
+        let room = state.seal.room;
         let checked = self.prepare_key(session, &room).await?.checked;
         if has_history && self.share(session, &room, Recipients::Member(person)).await? == 0 {
             // A device can request the keys that its roster entry covers, but no older ones.
@@ -36,5 +33,21 @@ impl Device {
             }
         }
         Ok(Sent { answer: ChatAnswer::Invited { room, member: person }, ..sent })
+    }
+
+    /// G51: adds a person to the room after the rotation in `status`. They can read only after the
+    /// next rotation.
+    pub(crate) async fn submit_admission(
+        &self,
+        session: &ChatSession,
+        status: &EncryptionStatus,
+        person: PublicKey,
+        first_key: u64,
+    ) -> Result<Sent, Error> {
+        self.fetch_lists([person].into()).await?;
+        let list = self.lists(&person).number();
+        let room = status.room.clone();
+        let operation = ChatOperation::Admit { room, previous: status.id, person, list, first_key };
+        session.submit(Some(&self.keys), &operation).await
     }
 }

@@ -175,7 +175,11 @@ impl ChatSession {
         self.unresolved_rooms.lock().unwrap_or_else(PoisonError::into_inner).contains(room)
     }
 
-    async fn send_in_turn(&self, queue: &QueueDir, queued: QueuedOperation) -> Result<Sent, Error> {
+    pub(super) async fn send_in_turn(
+        &self,
+        queue: &QueueDir,
+        queued: QueuedOperation,
+    ) -> Result<Sent, Error> {
         let scope = Scope::of(self, &queued.operation, queued.is_unresolved);
         Box::pin(self.try_hand_over(queue, &queued)).await;
         let sent = match self.send_before(queue, queued.number(), Some(&scope)).await {

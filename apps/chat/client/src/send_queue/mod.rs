@@ -13,6 +13,7 @@ mod delivery;
 mod hand_over;
 mod import;
 mod import_blob;
+mod new_room;
 mod order;
 mod pipeline;
 mod retry;

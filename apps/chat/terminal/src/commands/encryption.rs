@@ -7,7 +7,7 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::sealed::RosterEntry;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title};
+use outvote_chat::{Access, ChatAnswer, ChatQuestion, Title};
 use outvote_chat_client::e2ee::Device;
 use serde_json::json;
 
@@ -182,12 +182,8 @@ impl Recreate {
         let name = context.room_names().of(&old);
         let title = keyring.title(&old).unwrap_or_else(|| Title { title: old.clone(), ..Title::default() });
         let room = keyring.reserve_room(&name, title)?;
-        context
-            .execute(&ChatOperation::CreateRoom { room: room.clone(), access: Access::InviteOnly })
-            .await?;
-        for entry in &entries {
-            context.execute(&ChatOperation::Invite { room: room.clone(), member: entry.person }).await?;
-        }
+        let people: Vec<_> = entries.iter().map(|entry| entry.person).collect();
+        context.create_encrypted_room(&room, &people).await?;
         let members =
             if entries.is_empty() { "you alone".into() } else { format!("you and {}", names(&entries)) };
         let text = format!(

@@ -299,6 +299,18 @@ fn a_removed_member_reads_no_later_message_even_if_it_was_queued_earlier() {
 
     a_lie_stops_writing_and_the_members_continue_in_a_new_room(&friends, &sent_texts);
     a_duplicate_title_diverts_no_message(&friends);
+    all_members_of_a_recreated_room_start_with_the_same_key(&friends);
+}
+
+fn all_members_of_a_recreated_room_start_with_the_same_key(friends: &Friends) {
+    friends.done("ada", &["invite", "attic", "ben"]);
+    all_reach_each_other(&friends.0.stage, "demo");
+    let room = friends.json("ada", &["recreate", "attic"])["room_id"].as_str().unwrap().to_owned();
+    all_reach_each_other(&friends.0.stage, "demo");
+    let newest = friends.json("ben", &["safety-number", &room]);
+    assert_eq!(newest["key"], 2, "{newest}");
+    assert_eq!(newest["readers"].as_array().unwrap().len(), 3, "{newest}");
+    assert_eq!(newest["missing"], json!([]), "{newest}");
 }
 
 /// Simulates a command whose connection broke. The message uses the room's current key, and has a
