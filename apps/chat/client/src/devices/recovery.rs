@@ -96,6 +96,7 @@ impl<'a> Recovery<'a> {
     }
 
     /// Fetches the room keys that were encrypted for the code, and shares them with the new code.
+    /// If there is a new code, [`ChatSession::maintain_keys`] finishes this after an interruption.
     pub async fn restore_room_keys(&self, session: &ChatSession) -> Result<(), Error> {
         let device = Device::for_session(session).await?;
         let restored =
@@ -158,6 +159,17 @@ impl<'a> Recovery<'a> {
                 Error::refused(message).with_remedy(Remedy::RemoveDevice)
             })
         };
-        devices.change(user_session, Some(&keys), next).await.map(drop)
+        let keyring = user_session.require_keyring()?;
+        let new_key = self.new_code.map(|code| code.keys().public_key());
+        if let Some(new_key) = new_key {
+            // The list may be committed after this process has ended.
+            keyring.update(|data| data.begin_replacing(self.code, new_key))?;
+        }
+        let changed = devices.change(user_session, Some(&keys), next).await.map(drop);
+        if let Some(new_key) = new_key.filter(|_| changed.as_ref().is_err_and(Error::is_rejection)) {
+            // The old code stays valid, so its secret must not stay on this device.
+            keyring.update(|data| data.end_sharing(new_key))?;
+        }
+        changed
     }
 }

@@ -5,6 +5,7 @@ use super::many_rooms::RoomStep;
 use super::rotations::{stale_response, unwrap_keys};
 use crate::error::Error;
 use crate::session::{ChatSession, unexpected_response};
+use crate::store::KeyringData;
 use outvote_chat_core::sealed::{
     DecryptionKey, EncryptionStatus, KeyHistory, KeyRequest, MAX_SHARED_KEYS, RoomKey, RosterEntry, share,
 };
@@ -13,6 +14,7 @@ use outvote_sdk::protocol::{Blob, encode};
 use outvote_sdk::{Digest, PublicKey};
 use outvote_util::clock::now_us;
 use std::ops::RangeInclusive;
+use std::slice;
 use std::time::{Duration, Instant};
 
 const SECOND_US: u64 = 1_000_000;
@@ -176,12 +178,15 @@ impl Device {
         statuses.sort_by_key(|status| status.room != notebook);
         let mut shared = self.keyring.read(|data| data.rooms_shared_with(device));
         statuses.retain(|status| !shared.as_ref().is_some_and(|rooms| rooms.contains(&*status.room)));
+        let replaced = self.keyring.read(KeyringData::replaced_code);
         let mut saved = Instant::now();
         for status in statuses {
-            match self.share(session, &status.room, Recipients::Device { person, device }).await {
-                Err(error) if !error.is_rejection() => return Err(error),
-                _ => {}
+            // After an interrupted recovery, only the replaced code may have the room's keys.
+            if let Some((code, secret)) = &replaced {
+                let fetch = self.fetch_room_keys_of_code(&status.room, *code, slice::from_ref(secret));
+                ignore_rejection(Box::pin(fetch).await)?;
             }
+            ignore_rejection(self.share(session, &status.room, Recipients::Device { person, device }).await)?;
             let Some(rooms) = &mut shared else { continue };
             rooms.insert(status.room);
             if saved.elapsed() >= SAVE_INTERVAL {
@@ -222,6 +227,8 @@ impl Device {
         let statuses = self.sync_rooms().await?;
         let others: Vec<_> = statuses.iter().filter(|status| status.room != notebook).collect();
         self.for_each_room(&others, RoomStep::FetchKeysOfCode { code, secrets: &secrets }).await?;
+        // A cached change is never saved without the keys, which were cached before it.
+        self.keyring.cache(|data| data.end_fetching(code))?;
         self.sync_rooms().await.map(drop)
     }
 
@@ -240,6 +247,14 @@ impl Device {
         }
         self.fetch_shares(room, &checked, code, secrets, 0).await?;
         self.find_title(room, &checked).await
+    }
+}
+
+/// Lets work on many rooms go on after a room has refused it, as one that the user has left does.
+fn ignore_rejection<T>(done: Result<T, Error>) -> Result<(), Error> {
+    match done {
+        Err(error) if !error.is_rejection() => Err(error),
+        _ => Ok(()),
     }
 }
 

@@ -33,6 +33,7 @@ impl KeyringData {
             redeemed: self.redeemed,
             removals: self.removals,
             unshared_code: self.unshared_code,
+            replaced_code: self.replaced_code,
             was_asked_for_code: self.was_asked_for_code,
             ..Self::default()
         }

@@ -2,6 +2,8 @@
 //! where it stopped.
 
 use super::keyring::{Hex, KeyringData};
+use outvote_chat_core::devices::RecoveryCode;
+use outvote_chat_core::sealed::DecryptionKey;
 use outvote_sdk::PublicKey;
 use std::collections::BTreeSet;
 
@@ -10,6 +12,25 @@ impl KeyringData {
     pub(crate) fn begin_sharing(&mut self, code: PublicKey) {
         self.unshared_code = Hex::of(&code);
         self.rooms_of_unshared_code.clear();
+    }
+
+    /// Records that the code `new` needs the keys of all rooms, which must come from `old` first.
+    pub(crate) fn begin_replacing(&mut self, old: &RecoveryCode, new: PublicKey) {
+        self.begin_sharing(new);
+        self.replaced_code = Hex::of(&(old.keys().public_key(), *old.decryption_key().secret()));
+    }
+
+    /// Returns the key and the secret of a replaced code whose room keys this device may lack.
+    pub(crate) fn replaced_code(&self) -> Option<(PublicKey, DecryptionKey)> {
+        let (code, secret) = self.replaced_code.read::<(PublicKey, [u8; 32])>()?;
+        Some((code, DecryptionKey::from_secret(secret)))
+    }
+
+    /// Records that this device has all room keys of the code with this key.
+    pub(crate) fn end_fetching(&mut self, code: PublicKey) {
+        if self.replaced_code().is_some_and(|(replaced, _)| replaced == code) {
+            self.replaced_code = Hex::default();
+        }
     }
 
     /// Returns the rooms that `device` already has, or `None` unless it is the unshared code.
@@ -24,10 +45,11 @@ impl KeyringData {
         }
     }
 
-    /// Records that `device` has the keys of all rooms.
+    /// Records that `device` has the keys of all rooms, or will never be listed.
     pub(crate) fn end_sharing(&mut self, device: PublicKey) {
         if self.is_unshared_code(device) {
             self.unshared_code = Hex::default();
+            self.replaced_code = Hex::default();
             self.rooms_of_unshared_code.clear();
         }
     }
@@ -56,6 +78,26 @@ mod tests {
         data.record_shared(first, &rooms);
         data.end_sharing(first);
         assert_eq!(data.rooms_shared_with(second), Some(BTreeSet::new()));
+        data.end_sharing(second);
+        assert_eq!(data, KeyringData::default());
+    }
+
+    #[test]
+    fn a_replaced_code_is_kept_until_its_keys_are_fetched_or_the_newest_code_has_them() {
+        let old = RecoveryCode::generate();
+        let first = PublicKey([1; 32]);
+        let second = PublicKey([2; 32]);
+        let mut data = KeyringData::default();
+        data.begin_replacing(&old, first);
+        data.begin_sharing(second);
+        data.end_sharing(first);
+        data.end_fetching(first);
+        let (code, secret) = data.replaced_code().unwrap();
+        assert_eq!(secret.secret(), old.decryption_key().secret());
+
+        let mut fetched = data.clone();
+        fetched.end_fetching(code);
+        assert!(fetched.replaced_code().is_none());
         data.end_sharing(second);
         assert_eq!(data, KeyringData::default());
     }

@@ -61,6 +61,9 @@ pub(crate) struct KeyringData {
     /// The rooms whose keys that code has got so far.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) rooms_of_unshared_code: BTreeSet<String>,
+    /// The key and the decryption secret of the code that a recovery has replaced, until its room
+    /// keys are fetched. That code is cancelled, so the recovery cannot be repeated.
+    pub(super) replaced_code: Hex,
     /// True once the user has been asked whether to create a recovery code.
     pub(crate) was_asked_for_code: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -1,11 +1,20 @@
 //! Nobody who follows the default steps loses their name or their encrypted rooms.
 
+use super::bot_failures::Silent;
 use super::devices::Waiting;
+use super::sealed::own_file;
 use crate::PROGRAM;
 use outvote_chat::devices::RecoveryCode;
 use outvote_chat_client::ChatClient;
-use outvote_testkit::{Running, Stage, Terminal, free_ports, wait_for_quorum};
+use outvote_chat_client::devices::{DeviceState, Recovery};
+use outvote_chat_client::session::ChatSession;
+use outvote_operator::unstable::commands::HomeDir;
+use outvote_testkit::{
+    PATIENCE, Running, Stage, Terminal, all_reach_each_other, free_ports, until, wait_for_quorum,
+};
+use serde_json::Value;
 use std::fs;
+use std::sync::Arc;
 
 const HOME: &str = "net/replica-0";
 
@@ -59,6 +68,7 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
     assert!(taken.code == 3 && taken.err.contains("outvote chat recover --home new-phone"), "{taken:?}");
     recover(&stage, "new-phone", &bens_code);
     assert!(chat(&stage, ("new-phone", "ben"), &["history", "diary"]).contains("ben: only ben knows"));
+    a_later_command_finishes_a_recovery_that_replaces_the_code(&stage, link, &bens_code);
 
     stage.done(&["backup", "backup", "--home", HOME]);
     drop(replica);
@@ -79,6 +89,30 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
     assert_eq!(stage.json(&["backup", "second", "--home", home])["without_client_keys"], false);
     chat(&stage, (home, "cy"), &["devices", "code"]);
     assert_eq!(stage.json(&["backup", "second", "--home", home])["without_client_keys"], true);
+}
+
+fn a_later_command_finishes_a_recovery_that_replaces_the_code(stage: &Stage, link: &str, old: &str) {
+    for home in ["tablet", "laptop"] {
+        stage.done(&["join", link, "--setup-only", "--home", home]);
+    }
+    let old = RecoveryCode::parse(old).unwrap();
+    let new = RecoveryCode::generate();
+    // The recovery ends after it has cancelled everything else that could open the diary.
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let session = ChatSession::new(HomeDir::new(stage.path("tablet")).dir(), None, Arc::new(Silent));
+        let (mut devices, _) = DeviceState::of_recovery_code(&session, &old).await.unwrap();
+        Recovery::new(&old, Some(&new), true).add_this_device(&session, &mut devices, None).await.unwrap();
+    });
+    all_reach_each_other(stage, "net");
+    let path = own_file(&stage.path("tablet"), "ben", "keyring").unwrap();
+    until("the new code has the room keys", PATIENCE, || {
+        chat(stage, ("tablet", "ben"), &["rooms"]);
+        let keyring: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        (keyring["unshared_code"] == "" && keyring["replaced_code"] == "").then_some(())
+    });
+    all_reach_each_other(stage, "net");
+    recover(stage, "laptop", &new.to_string());
+    assert!(chat(stage, ("laptop", "ben"), &["history", "diary"]).contains("ben: only ben knows"));
 }
 
 fn restore(stage: &Stage) -> Running {
