@@ -4,7 +4,6 @@
  */
 
 import { baseUrl, isLocal } from '../browser/base-url.ts';
-import { concat } from '../encoding/bytes.ts';
 import { field, type Json, JsonError, parseJson } from '../encoding/json.ts';
 import type { ResponseBody } from '../verify/answer.ts';
 
@@ -62,17 +61,24 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 /** Reads a response body. Stops and returns `null` once it exceeds `maxBytes`. */
 export async function readBody({ body }: Response, maxBytes: number): Promise<Uint8Array | null> {
   const reader = body?.getReader();
-  const parts: Uint8Array[] = [];
+  // The sender chooses the size of the chunks, so a list of them could have millions of entries.
+  let bytes = new Uint8Array();
   let length = 0;
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
-    length += part.value.length;
-    if (length > maxBytes) {
+    const end = length + part.value.length;
+    if (end > maxBytes) {
       void reader?.cancel();
       return null;
     }
-    parts.push(part.value);
+    if (end > bytes.length) {
+      const larger = new Uint8Array(Math.min(Math.max(end, 2 * bytes.length), maxBytes));
+      larger.set(bytes);
+      bytes = larger;
+    }
+    bytes.set(part.value, length);
+    length = end;
   }
-  return concat(...parts);
+  return bytes.subarray(0, length);
 }
 
 /** The headers that request a format, and the decoder of the response to such a request. */

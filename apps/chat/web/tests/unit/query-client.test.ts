@@ -83,6 +83,17 @@ test('a response is requested and accepted as bytes, but an error is never read 
   await assert.rejects(page(asBinary(bytes, 503)).queryClient.ask(query), UnreachableError);
 });
 
+test('a long response is accepted even if it arrives one byte at a time', async () => {
+  const done = Uint8Array.from({ length: 150_000 }, (_, at) => at % 251);
+  const bytes = binaryOf(signAnswer(cluster, query, { done }, 7, [1, 2]));
+  let at = 0;
+  const body = new ReadableStream<Uint8Array>({
+    pull: (stream) => (at < bytes.length ? stream.enqueue(bytes.subarray(at, (at += 1))) : stream.close()),
+  });
+  const { queryClient } = page(new Response(body, { headers: { 'content-type': BINARY } }));
+  assert.deepEqual(await queryClient.ask(query), done);
+});
+
 // Faults: F-R20
 test('a false or malformed binary response is not believed, and its sender is named', async () => {
   const whole = binaryOf(honest);
