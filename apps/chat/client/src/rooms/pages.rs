@@ -78,41 +78,35 @@ impl<'r> Pages<'r> {
     ) -> Result<Self, Error> {
         let (newest, ..) = reader.stored_entries(room, (before, None), MAX_PAGE).await?;
         let end = newest.last().map_or(0, |last| last.index + 1);
-        let last_time_us = newest.last().map(|last| last.time_us);
         let mut pages = Self { end, ..Self::new(reader, room) };
         if limit >= end && newest.first().is_some_and(|first| first.index > 0) {
             pages.scan_all().await?;
         } else {
             pages.scan_backwards(newest, limit).await?;
         }
-        if let Some(last_time_us) = last_time_us.filter(|_| before.is_some()) {
+        if before.is_some() && end > 0 {
             let first = pages.ahead.front().and_then(|(stored, _)| stored.first());
             let subjects = first.map_or(0, |first| first.index)..end;
-            pages.scan_updates(end, subjects, last_time_us).await?;
+            // A reaction can come at any time, so the whole rest of the room is searched.
+            pages.scan_updates(end, subjects, u64::MAX).await?;
         }
         Ok(pages)
     }
 
     /// Fetches the entries with these indices, which [`Pages::next`] then returns. Select ranges in
     /// ascending order, and read each to its end. The room is then searched for edits only once.
+    /// Reactions that came after the time for edits may be missing.
     pub async fn select(&mut self, range: Range<u64>) -> Result<(), Error> {
         self.next = range.start;
         self.end = range.end;
         self.fetch_through(range.end).await?;
         let last = self.ahead.back().and_then(|(stored, _)| stored.last());
         let Some(last_time_us) = last.map(|last| last.time_us) else { return Ok(()) };
-        self.scan_updates(range.start, range.start..u64::MAX, last_time_us).await
+        self.scan_updates(range.start, range.start..u64::MAX, last_time_us.saturating_add(EDITABLE_US)).await
     }
 
-    /// Collects the edits and reactions of `subjects` from the index `from` on, for as long as a
-    /// message of the time `last_time_us` could be edited.
-    async fn scan_updates(
-        &mut self,
-        from: u64,
-        subjects: Range<u64>,
-        last_time_us: u64,
-    ) -> Result<(), Error> {
-        let until_us = last_time_us.saturating_add(EDITABLE_US);
+    /// Collects the edits and reactions of `subjects` from the index `from` to the time `until_us`.
+    async fn scan_updates(&mut self, from: u64, subjects: Range<u64>, until_us: u64) -> Result<(), Error> {
         self.search.skip_to(from);
         while let Some(updates) = self.search.next_page(self.reader, self.room, &subjects, until_us).await? {
             self.collect(&updates);

@@ -2,7 +2,7 @@
 
 use super::lying::LyingReplicas;
 use crate::PROGRAM;
-use outvote_chat::{ChatQuestion, MAX_PAGE};
+use outvote_chat::{ChatAnswer, ChatQuestion, MAX_PAGE};
 use outvote_testkit::{Demo, history, until_is};
 use serde_json::{Value, json};
 use std::fs;
@@ -149,7 +149,14 @@ fn a_long_room_is_not_read_for_another_day_or_an_old_message(demo: &Demo, replic
     let reads = reads_of_the_middle();
     assert_eq!([import_day(3, 2), import_day(3, 2), import_day(2, 2)], [2, 0, 1]);
     assert_eq!(replicas.json("eve", &["show", "days", "100"])["text"], "corrected");
+    // The room seems to continue long after the page, so the search must not end with the next day.
+    replicas.lie(|query, answer| {
+        if matches!(query, ChatQuestion::Updates { from: 102, .. }) {
+            *answer = ChatAnswer::Updates { entries: Vec::new(), next: Some(103), last_time_us: u64::MAX };
+        }
+    });
     let page = replicas.json("eve", &["history", "days", "--limit", "2", "--before-message", "102"]);
+    replicas.stop_lying();
     assert_eq!(page["messages"][0]["text"], "corrected");
     assert_eq!(page["messages"][1]["reactions"][0]["symbol"], "+1");
     assert_eq!(reads_of_the_middle(), reads);
