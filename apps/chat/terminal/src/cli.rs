@@ -91,15 +91,15 @@ impl Chat {
 
 /// Prints a command's output, and then deals with the recovery code that it shows or has created.
 fn print(mut done: CommandOutput, context: &CommandContext, output: Output) -> Result<(), CommandError> {
-    let code_for = done.code_for.take();
+    let code_owner = done.code_for.take().map(|name| context.for_user(&name));
     let failure = done.failure.take();
     let shows_stored_code = done.shows_stored_code;
     done.print(output)?;
     if shows_stored_code {
-        context.confirm_recovery_code_saved()?;
+        code_owner.as_ref().unwrap_or(context).confirm_recovery_code_saved()?;
     }
     failure.map_or(Ok(()), Err)?;
-    code_for.map_or(Ok(()), |name| offer_code(&context.for_user(&name)))
+    code_owner.as_ref().map_or(Ok(()), offer_code)
 }
 
 /// Keeps the promise that a saved message is sent with the user's next command.

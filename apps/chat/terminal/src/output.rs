@@ -11,7 +11,7 @@ pub(crate) struct CommandOutput {
     pub(crate) text: String,
     /// An error to report after printing the output, if the command only partly succeeded.
     pub(crate) failure: Option<CommandError>,
-    /// The user who is offered their new recovery code after the output.
+    /// The user with a new recovery code. They are offered it, unless the output shows it.
     pub(crate) code_for: Option<String>,
     /// True if the output shows the stored recovery code, whose file is deleted only afterwards.
     pub(crate) shows_stored_code: bool,

@@ -1,4 +1,4 @@
-//! Gives a user their first recovery code, and keeps it in a file until they have saved it.
+//! Gives a user their first recovery code, and keeps each new code in a file until it is saved.
 //!
 //! The file is written before the code is listed, so no interruption loses the code. A program
 //! without a terminal never has to print it.
@@ -29,13 +29,46 @@ impl ChatSession {
         Ok(files::read_secret(&self.recovery_code_file()?)?.and_then(|text| RecoveryCode::parse(&text)))
     }
 
+    /// Runs `listing`, which submits a device list with `code`. That list may be committed after
+    /// this process has ended, so the code and the task of sharing the room keys are stored first.
+    /// `old` is the code that a recovery cancels.
+    pub(super) async fn list_new_code(
+        &self,
+        code: &RecoveryCode,
+        old: Option<&RecoveryCode>,
+        listing: impl Future<Output = Result<bool, Error>>,
+    ) -> Result<(), Error> {
+        let keyring = self.require_keyring()?;
+        let key = code.keys().public_key();
+        let earlier_code = self.unsaved_recovery_code()?;
+        let earlier_sharing = keyring.update(|data| data.begin_replacing(old, key))?;
+        self.store_recovery_code(code)?;
+        let listed = listing.await.map(drop);
+        if listed.as_ref().is_err_and(Error::is_rejection) {
+            match earlier_code {
+                Some(earlier) => self.store_recovery_code(&earlier)?,
+                None => self.delete_recovery_code_file()?,
+            }
+            keyring.update(|data| data.cancel_replacing(key, earlier_sharing))?;
+        }
+        listed
+    }
+
+    /// Returns true if a listed code still lacks room keys from this device, or exists only in its
+    /// file. The user has shown that they have `used`.
+    pub(super) fn has_unfinished_code(&self, chain: &Chain, used: PublicKey) -> Result<bool, Error> {
+        let unsaved = self.unsaved_recovery_code()?.map(|code| code.keys().public_key());
+        let unfinished = [self.unshared_code()?, unsaved.filter(|key| *key != used)];
+        Ok(chain.listed().any(|(key, _)| unfinished.contains(&Some(*key))))
+    }
+
     /// Writes a new recovery code to its file, where it stays until the user has saved it.
-    pub fn store_recovery_code(&self, code: &RecoveryCode) -> Result<(), Error> {
+    fn store_recovery_code(&self, code: &RecoveryCode) -> Result<(), Error> {
         Ok(files::replace(&self.recovery_code_file()?, format!("{code}\n").as_bytes())?)
     }
 
     /// Deletes the file with the recovery code.
-    pub fn delete_recovery_code_file(&self) -> Result<(), Error> {
+    fn delete_recovery_code_file(&self) -> Result<(), Error> {
         remove(&self.recovery_code_file()?)
     }
 
@@ -62,16 +95,15 @@ impl ChatSession {
         let code = match self.unsaved_recovery_code()? {
             Some(code) => code,
             None if has_code(&devices.chain) => return Ok(None),
-            None => {
-                let code = RecoveryCode::generate();
-                self.store_recovery_code(&code)?;
-                code
-            }
+            None => RecoveryCode::generate(),
         };
+        let key = code.keys().public_key();
         if !has_code(&devices.chain) {
             devices.replace_recovery_code(self, &code).await?;
+        } else if devices.chain.key(&key).is_none() {
+            // The device list with this code has not been committed, so the earlier code counts.
+            return Ok(None);
         }
-        let key = code.keys().public_key();
         if self.unshared_code()? == Some(key) {
             self.with_deadline(Box::pin(self.share_room_keys(key))).await?;
         }
@@ -111,8 +143,12 @@ impl ChatSession {
     pub(super) fn update_recovery_files(&self, chain: &Chain) -> Result<(), Error> {
         let path = self.recovery_code_file()?;
         if let Some(code) = self.unsaved_recovery_code()? {
-            let record = chain.key(&code.keys().public_key());
-            if record.map_or(has_code(chain), |record| record.struck.is_some()) {
+            // Another process records a new code in the keyring before it writes the file.
+            self.require_keyring()?.reload()?;
+            let key = code.keys().public_key();
+            let may_be_pending = self.unshared_code()? == Some(key);
+            let is_abandoned = has_code(chain) && !may_be_pending;
+            if chain.key(&key).map_or(is_abandoned, |record| record.struck.is_some()) {
                 remove(&path)?;
             }
         }

@@ -12,18 +12,17 @@ use outvote_sdk::PublicKey;
 
 impl DeviceState {
     /// Replaces the user's recovery codes with `code`. Call [`ChatSession::share_room_keys`] next.
+    /// The code stays in a file until [`ChatSession::confirm_recovery_code_saved`].
     pub async fn replace_recovery_code(
         &mut self,
         session: &ChatSession,
         code: &RecoveryCode,
     ) -> Result<(), Error> {
         let me = session.sender()?.key();
-        // The list may be committed after this process has ended. Maintenance then shares the keys.
-        session.require_keyring()?.update(|data| data.begin_sharing(code.keys().public_key()))?;
         let is_kept = |key: &PublicKey, record: &DeviceRecord| is_listed(key, record) && !record.is_code;
         let next =
             |chain: &Chain| next_list(chain, me, is_kept, Vec::new(), vec![code.listed(&chain.person())]);
-        self.change(session, None, next).await.map(drop)
+        session.list_new_code(code, None, Box::pin(self.change(session, None, next))).await
     }
 
     /// Finds the owner of a recovery code, and verifies their device lists. The flag is false for a
@@ -77,7 +76,8 @@ impl<'a> Recovery<'a> {
     }
 
     /// Adds this directory to the `devices` of the code's owner, and returns a session for the
-    /// restored user. Call [`Recovery::restore_room_keys`] with that session next.
+    /// restored user. Call [`Recovery::restore_room_keys`] with that session next. A new code stays
+    /// in a file until [`ChatSession::confirm_recovery_code_saved`].
     pub async fn add_this_device(
         &self,
         session: &ChatSession,
@@ -159,17 +159,17 @@ impl<'a> Recovery<'a> {
                 Error::refused(message).with_remedy(Remedy::RemoveDevice)
             })
         };
-        let keyring = user_session.require_keyring()?;
-        let new_key = self.new_code.map(|code| code.keys().public_key());
-        if let Some(new_key) = new_key {
-            // The list may be committed after this process has ended.
-            keyring.update(|data| data.begin_replacing(self.code, new_key))?;
+        let Some(new_code) = self.new_code else {
+            return devices.change(user_session, Some(&keys), next).await.map(drop);
+        };
+        // A second new code would overwrite the only copy of the first, or of its predecessor.
+        if user_session.has_unfinished_code(&devices.chain, code_key)? {
+            return Err(Error::refused(
+                "this directory already has a new recovery code that is not saved yet or lacks room keys. \
+                 Finish it with `outvote chat devices code`, or recover without a new code",
+            ));
         }
-        let changed = devices.change(user_session, Some(&keys), next).await.map(drop);
-        if let Some(new_key) = new_key.filter(|_| changed.as_ref().is_err_and(Error::is_rejection)) {
-            // The old code stays valid, so its secret must not stay on this device.
-            keyring.update(|data| data.end_sharing(new_key))?;
-        }
-        changed
+        let listing = Box::pin(devices.change(user_session, Some(&keys), next));
+        user_session.list_new_code(new_code, Some(self.code), listing).await
     }
 }

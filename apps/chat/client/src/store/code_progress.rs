@@ -7,17 +7,40 @@ use outvote_chat_core::sealed::DecryptionKey;
 use outvote_sdk::PublicKey;
 use std::collections::BTreeSet;
 
+/// The sharing that a new code has interrupted.
+pub(crate) struct EarlierSharing {
+    unshared_code: Hex,
+    replaced_code: Hex,
+}
+
 impl KeyringData {
     /// Records that the recovery code with this key needs the keys of all rooms.
-    pub(crate) fn begin_sharing(&mut self, code: PublicKey) {
+    fn begin_sharing(&mut self, code: PublicKey) {
         self.unshared_code = Hex::of(&code);
         self.rooms_of_unshared_code.clear();
     }
 
-    /// Records that the code `new` needs the keys of all rooms, which must come from `old` first.
-    pub(crate) fn begin_replacing(&mut self, old: &RecoveryCode, new: PublicKey) {
+    /// Records that the code `new` needs the keys of all rooms, which must come from `old` first
+    /// if this is a recovery.
+    pub(crate) fn begin_replacing(&mut self, old: Option<&RecoveryCode>, new: PublicKey) -> EarlierSharing {
+        let earlier = EarlierSharing {
+            unshared_code: self.unshared_code.clone(),
+            replaced_code: self.replaced_code.clone(),
+        };
         self.begin_sharing(new);
-        self.replaced_code = Hex::of(&(old.keys().public_key(), *old.decryption_key().secret()));
+        if let Some(old) = old {
+            self.replaced_code = Hex::of(&(old.keys().public_key(), *old.decryption_key().secret()));
+        }
+        earlier
+    }
+
+    /// Records that the code `new` was rejected. The old code stays valid, so its secret must not
+    /// stay on this device, and an earlier code may still need the room keys.
+    pub(crate) fn cancel_replacing(&mut self, new: PublicKey, earlier: EarlierSharing) {
+        if self.is_unshared_code(new) {
+            self.unshared_code = earlier.unshared_code;
+            self.replaced_code = earlier.replaced_code;
+        }
     }
 
     /// Returns the key and the secret of a replaced code whose room keys this device may lack.
@@ -45,7 +68,7 @@ impl KeyringData {
         }
     }
 
-    /// Records that `device` has the keys of all rooms, or will never be listed.
+    /// Records that `device` has the keys of all rooms.
     pub(crate) fn end_sharing(&mut self, device: PublicKey) {
         if self.is_unshared_code(device) {
             self.unshared_code = Hex::default();
@@ -83,12 +106,25 @@ mod tests {
     }
 
     #[test]
+    fn a_rejected_code_leaves_no_secret_and_ends_no_earlier_sharing() {
+        let rejected = PublicKey([2; 32]);
+        let mut interrupted = KeyringData::default();
+        interrupted.begin_replacing(Some(&RecoveryCode::generate()), PublicKey([1; 32]));
+        for before in [KeyringData::default(), interrupted] {
+            let mut data = before.clone();
+            let earlier = data.begin_replacing(Some(&RecoveryCode::generate()), rejected);
+            data.cancel_replacing(rejected, earlier);
+            assert_eq!(data, before);
+        }
+    }
+
+    #[test]
     fn a_replaced_code_is_kept_until_its_keys_are_fetched_or_the_newest_code_has_them() {
         let old = RecoveryCode::generate();
         let first = PublicKey([1; 32]);
         let second = PublicKey([2; 32]);
         let mut data = KeyringData::default();
-        data.begin_replacing(&old, first);
+        data.begin_replacing(Some(&old), first);
         data.begin_sharing(second);
         data.end_sharing(first);
         data.end_fetching(first);

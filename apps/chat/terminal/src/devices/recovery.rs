@@ -67,8 +67,7 @@ fn new_code_warning(chain: &Chain, code: &RecoveryCode) -> Option<String> {
     })
 }
 
-/// Shows the new code even if its device list is still pending. That list will be sent later, and
-/// the code is not stored anywhere else.
+/// Shows the new code even if its device list is still pending. That list will be sent later.
 fn show_pending_code(
     code: Option<&RecoveryCode>,
     failure: CommandError,
@@ -80,6 +79,7 @@ fn show_pending_code(
     );
     Ok(CommandOutput {
         failure: Some(failure),
+        shows_stored_code: true,
         ..CommandOutput::new(json!({"code": code.to_string()}), text)
     })
 }
@@ -99,10 +99,7 @@ impl Code {
         let old: Vec<_> =
             own.chain.listed().filter(|(_, record)| record.is_code).map(|(key, _)| *key).collect();
         let code = RecoveryCode::generate();
-        // Otherwise an interruption would leave a listed code that nobody has seen.
-        context.store_recovery_code(&code)?;
         if let Err(failure) = own.replace_recovery_code(context, &code).await {
-            context.delete_recovery_code_file()?;
             return show_pending_code(Some(&code), failure.into());
         }
         let key = code.keys().public_key();
@@ -132,12 +129,17 @@ impl Recover {
         }
         let fresh = self.new_code.then(RecoveryCode::generate);
         let recovery = Recovery::new(&code, fresh.as_ref(), self.alone);
+        let code_for = self.new_code.then(|| own.report.name.clone());
         let restored = match recovery.add_this_device(context, &mut own, self.label.label.as_deref()).await {
             Ok(restored) => restored,
-            Err(failure) => return show_pending_code(fresh.as_ref(), failure.into()),
+            Err(failure) => {
+                let output = show_pending_code(fresh.as_ref(), failure.into())?;
+                return Ok(CommandOutput { code_for, ..output });
+            }
         };
         let failure = recovery.restore_room_keys(&restored).await.err().map(Into::into);
-        Ok(CommandOutput { failure, ..recovery_output(&own, restored.device_key()?, fresh.as_ref()) })
+        let output = recovery_output(&own, restored.device_key()?, fresh.as_ref());
+        Ok(CommandOutput { failure, code_for, shows_stored_code: self.new_code, ..output })
     }
 }
 

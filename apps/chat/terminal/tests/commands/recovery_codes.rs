@@ -104,6 +104,8 @@ fn a_later_command_finishes_a_recovery_that_replaces_the_code(stage: &Stage, lin
         Recovery::new(&old, Some(&new), true).add_this_device(&session, &mut devices, None).await.unwrap();
     });
     all_reach_each_other(stage, "net");
+    let repeated = Waiting::start(stage, "tablet", &["recover", "--new-code"]).end(&old.to_string());
+    assert_ne!(repeated.code, 0, "{repeated:?}");
     let path = own_file(&stage.path("tablet"), "ben", "keyring").unwrap();
     until("the new code has the room keys", PATIENCE, || {
         chat(stage, ("tablet", "ben"), &["rooms"]);
@@ -111,6 +113,7 @@ fn a_later_command_finishes_a_recovery_that_replaces_the_code(stage: &Stage, lin
         (keyring["unshared_code"] == "" && keyring["replaced_code"] == "").then_some(())
     });
     all_reach_each_other(stage, "net");
+    assert_eq!(stage.json(&["chat", "devices", "code", "--home", "tablet"])["code"], new.to_string());
     recover(stage, "laptop", &new.to_string());
     assert!(chat(stage, ("laptop", "ben"), &["history", "diary"]).contains("ben: only ben knows"));
 }
