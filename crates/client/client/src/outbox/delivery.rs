@@ -1,6 +1,6 @@
 //! Sends an outbox's stored requests and waits for their outcomes.
 
-use super::contents::{NonceStatus, WaitingRequest};
+use super::contents::{Contents, NonceStatus, WaitingRequest};
 use super::entry_id::EntryId;
 use super::signing::Form;
 use super::{Outbox, OutboxError, OutboxEvent, StoredRequest, now_s};
@@ -16,8 +16,8 @@ use tokio::time::{sleep, timeout};
 /// The timeout for looking up the outcome of a request whose nonce is already used. Too few
 /// replicas may still know the outcome.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
-/// How often to check whether the session's nonce window has room for a request.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// The pause before an expiring request is submitted again.
+const RESUBMIT_PAUSE: Duration = Duration::from_millis(200);
 
 /// The state of one call to `deliver` or `flush`.
 pub(super) struct Delivery<'a> {
@@ -68,19 +68,19 @@ impl<'a> Delivery<'a> {
                 waiting.truncate(at + 1);
             }
             let mut in_flight = Vec::new();
-            let mut is_window_full = false;
+            let mut first_unnumbered = None;
             for request in waiting {
                 let claim = self.outbox.claim(request.id);
                 match request.nonce {
                     _ if claim.is_none() && Some(request.id) != own => {}
                     Some(_) => in_flight.push(InFlight { submission: self.start(&request), request, claim }),
-                    None => is_window_full = true,
+                    None => first_unnumbered = first_unnumbered.or(Some(request.id)),
                 }
             }
-            match (in_flight.is_empty(), is_window_full) {
-                (true, false) => return Ok(None),
+            match (in_flight.is_empty(), first_unnumbered) {
+                (true, None) => return Ok(None),
                 // The nonce window is full of requests that other calls are delivering.
-                (true, true) => sleep(POLL_INTERVAL).await,
+                (true, Some(request)) => self.outbox.window_queue.wait(request).await,
                 (false, _) => {}
             }
             for one in in_flight {
@@ -100,12 +100,20 @@ impl<'a> Delivery<'a> {
         let cluster = self.client.committee().committee.cluster_id();
         let (next, waiting) = self.outbox.update(|contents| {
             contents.send_to(cluster.to_hex(), self.nonce_status.next);
-            (contents.number(&self.nonce_status), contents.waiting.clone())
+            (self.number(contents), contents.waiting.clone())
         })?;
         // Update the session, because other processes may have used nonces that this process has
         // not seen.
         self.client.open(self.outbox.signer.clone(), Some(Nonce(next))).await?;
         Ok((next, waiting))
+    }
+
+    /// Assigns the free nonces, wakes the deliveries that wait for them, and returns the first
+    /// unused nonce.
+    fn number(&self, contents: &mut Contents) -> u64 {
+        let next = contents.number(&self.nonce_status);
+        self.outbox.window_queue.on_numbered(&contents.waiting);
+        next
     }
 
     /// Sends a request, or its substitute if the request has expired.
@@ -139,8 +147,13 @@ impl<'a> Delivery<'a> {
         let nonce = finished.as_ref().map_or(request.nonce, |finished| Some(finished.ticket.nonce.0));
         // A request that is rejected as `invalid` does not consume its nonce.
         let is_used_up = outcome.is_some_and(|outcome| !is_rejected_as(outcome, "invalid"));
-        let was_waiting =
-            self.outbox.update(|contents| contents.settle(request.id, nonce, is_used_up, now_s()))?;
+        let was_waiting = self.outbox.update(|contents| {
+            let was_waiting = contents.settle(request.id, nonce, is_used_up, now_s());
+            if self.outbox.window_queue.is_in_use() {
+                self.number(contents);
+            }
+            was_waiting
+        })?;
         if was_waiting && claim.is_some() {
             let waited = Duration::from_secs(now_s().saturating_sub(request.since_s));
             (self.outbox.listener)(OutboxEvent::Delivered { operation: &request.operation, outcome, waited });
@@ -168,7 +181,7 @@ impl<'a> Delivery<'a> {
                 // same client may have replaced it with a different `Version` under that ID.
                 Ok(SubmitResult { outcome: Outcome::Pending, .. }) => {
                     self.start_abandoned(&request).await?;
-                    sleep(POLL_INTERVAL).await;
+                    sleep(RESUBMIT_PAUSE).await;
                     let again;
                     (version, again) = match version {
                         Version::Taken => (version, self.replace(&request, None)),

@@ -10,6 +10,7 @@ mod error;
 mod file;
 mod hand_over;
 mod signing;
+mod window_queue;
 
 pub use error::OutboxError;
 
@@ -29,6 +30,7 @@ use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::sync::OnceCell;
+use window_queue::WindowQueue;
 
 /// The maximum number of requests in an outbox.
 const MAX_REQUESTS: usize = 1_000;
@@ -84,6 +86,7 @@ pub struct Outbox {
     unwritten: Mutex<Option<Unwritten>>,
     /// The IDs of the requests that a call in this process is responsible for.
     claimed: Mutex<BTreeSet<EntryId>>,
+    window_queue: WindowQueue,
 }
 
 /// A notification that an outbox passes to its `on_event` listener.
@@ -131,6 +134,7 @@ impl Outbox {
             nonce_status: OnceCell::new(),
             unwritten: Mutex::default(),
             claimed: Mutex::default(),
+            window_queue: WindowQueue::default(),
         }
     }
 
