@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-zmEhJU_M.js";

@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-Ceu_rnhC.js";
