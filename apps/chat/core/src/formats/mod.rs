@@ -21,6 +21,7 @@ mod names;
 mod poll;
 mod profile;
 mod read_mark;
+mod subject;
 mod title;
 mod withdrawal;
 
@@ -34,5 +35,6 @@ mod sealed;
 pub use {
     answer::*, approval::*, blob_attachment::*, content::*, decision::*, devices::*, invitation::*,
     invitation_state::*, names::*, operation::*, poll::*, profile::*, push_subscription::*, query::*,
-    read_mark::*, refusal::*, sealed::*, signed_operation::*, title::*, version::*, views::*, withdrawal::*,
+    read_mark::*, refusal::*, sealed::*, signed_operation::*, subject::*, title::*, version::*, views::*,
+    withdrawal::*,
 };

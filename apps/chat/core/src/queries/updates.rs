@@ -6,11 +6,10 @@
 use super::Result;
 use super::entries::EntryReader;
 use super::history::PAGE_BYTES_MAX;
-use crate::formats::{ChatAnswer, EntryView, MAX_PAGE, Refusal};
+use crate::formats::{ChatAnswer, EntryView, MAX_PAGE, Refusal, targets_another_entry};
 use crate::keys;
 use crate::rules::LoadedRoom;
 use crate::state::{Records, entry};
-use crate::view::targets_another_entry;
 
 /// The number and the size of the entries at which a query stops examining more.
 const EXAMINED_MAX: u64 = 5000;

@@ -12,6 +12,7 @@ mod stamp;
 mod tally;
 mod timeline;
 
+pub use crate::formats::{subject_of, targets_another_entry};
 pub use file_names::file_name;
 pub use mentions::{after_mention_marks, name_at};
 #[doc(hidden)]
@@ -25,7 +26,4 @@ pub use room_list::RoomList;
 pub use stamp::{MessageId, Stamp};
 #[doc(hidden)]
 pub use tally::tally;
-pub use timeline::{
-    ChangeItem, EDITABLE_US, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, subject_of,
-    targets_another_entry,
-};
+pub use timeline::{ChangeItem, EDITABLE_US, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline};

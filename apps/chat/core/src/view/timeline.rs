@@ -4,8 +4,8 @@
 use super::MessageId;
 use super::order::{Link, Positions, sort};
 use crate::formats::{
-    Attachment, BlobAttachment, Change, Content, EncryptedMessage, EntryView, Nick, PollContent, PollTag,
-    Reported, hex_key,
+    Attachment, BlobAttachment, Change, Content, EntryView, Nick, PollContent, PollTag, Reported, hex_key,
+    subject_in,
 };
 use outvote_sdk::PublicKey;
 use serde::{Serialize, Serializer};
@@ -211,7 +211,7 @@ impl Timeline {
         let content = if entry.hidden { None } else { Content::read(&entry.content) };
         // G78: an entry with a vote's tag cannot be deleted, so it is never an edit or a reaction.
         let is_vote = PollTag::is_of_vote(&entry.notify);
-        if let Some(about) = content.as_ref().and_then(subject).filter(|_| !is_vote) {
+        if let Some(about) = content.as_ref().and_then(subject_in).filter(|_| !is_vote) {
             self.about.entry(about).or_default().insert(index);
         }
         let link = Link::new(index, &entry.key, if entry.hidden { &[] } else { &entry.content });
@@ -430,32 +430,6 @@ impl Timeline {
 /// in whether they add them.
 fn normalize_symbol(symbol: &str) -> String {
     symbol.replace(['\u{fe0e}', '\u{fe0f}'], "")
-}
-
-/// Returns true if an entry is an edit, a reaction or a deletion, or may be one when decrypted.
-#[must_use]
-pub fn targets_another_entry(entry: &EntryView) -> bool {
-    EncryptedMessage::is_about(&entry.content) || subject_of(entry).is_some()
-}
-
-/// Returns the index of the entry that a decrypted edit, reaction or deletion refers to.
-#[must_use]
-pub fn subject_of(entry: &EntryView) -> Option<u64> {
-    if entry.is_message() { None } else { subject(&Content::read(&entry.content)?) }
-}
-
-/// Returns the index of the entry that an edit, a reaction or a deletion refers to.
-const fn subject(content: &Content) -> Option<u64> {
-    match content {
-        Content::Edit { index, .. } | Content::Reaction { index, .. } | Content::Hidden { index } => {
-            Some(*index)
-        }
-        Content::Text { .. }
-        | Content::File(_)
-        | Content::Blob(_)
-        | Content::Changed { .. }
-        | Content::Renamed(_) => None,
-    }
 }
 
 const fn is_hiding(line: &Line) -> bool {
