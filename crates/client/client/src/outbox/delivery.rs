@@ -8,7 +8,7 @@ use crate::client::Client;
 use crate::command::Work;
 use crate::error::ClientError;
 use crate::submission::{Submission, SubmitResult};
-use outvote_session::{Outcome, Rejected, SubmitError};
+use outvote_session::{Outcome, Rejected};
 use outvote_types::{Nonce, Request};
 use std::time::{Duration, SystemTime};
 use tokio::time::{sleep, timeout};
@@ -244,6 +244,7 @@ impl<'a> Delivery<'a> {
     }
 
     /// Assigns a new nonce to a request after another program with the same key has used its nonce.
+    /// Returns `None` if the request is gone, or if no nonce is free, for which `run` then waits.
     async fn renumber(&self, request: &WaitingRequest) -> Result<Option<WaitingRequest>, OutboxError> {
         // Connect a new client, because only a newly opened session asks the replicas for its next
         // nonce.
@@ -253,12 +254,7 @@ impl<'a> Delivery<'a> {
         let nonce_status = NonceStatus { next: fresh.next_nonce().await?.0, asked_s };
         let renumbered = self.outbox.update(|contents| contents.renumber(request, &nonce_status, now_s()))?;
         self.client.open(signer.clone(), Some(Nonce(nonce_status.next))).await?;
-        match renumbered {
-            Some(WaitingRequest { nonce: None, .. }) => {
-                Err(ClientError::from(SubmitError::WindowFull).into())
-            }
-            renumbered => Ok(renumbered),
-        }
+        Ok(renumbered.filter(|request| request.nonce.is_some()))
     }
 }
 

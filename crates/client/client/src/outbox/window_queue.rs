@@ -6,9 +6,10 @@
 use super::contents::WaitingRequest;
 use super::entry_id::EntryId;
 use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{Mutex, watch};
-use tokio::time::sleep;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
 
 /// How often one of the waiting deliveries reads the file.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -17,7 +18,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub(super) struct WindowQueue {
     /// The requests that had no nonce when nonces were last assigned.
     unnumbered: watch::Sender<BTreeSet<EntryId>>,
-    turn: Mutex<()>,
+    /// When a delivery last took its turn. No lock is held during a turn, because a caller may stop
+    /// polling its future.
+    last_turn: Mutex<Option<Instant>>,
 }
 
 impl WindowQueue {
@@ -42,13 +45,24 @@ impl WindowQueue {
     pub(super) async fn wait(&self, request: EntryId) {
         let mut unnumbered = self.unnumbered.subscribe();
         let poll = async {
-            let _turn = self.turn.lock().await;
             sleep(POLL_INTERVAL).await;
+            while !self.try_take_turn() {
+                sleep(POLL_INTERVAL).await;
+            }
         };
         tokio::select! {
             _ = unnumbered.wait_for(|unnumbered| !unnumbered.contains(&request)) => {}
             () = poll => {}
         }
+    }
+
+    fn try_take_turn(&self) -> bool {
+        let mut last_turn = self.last_turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_due = last_turn.is_none_or(|last| last.elapsed() >= POLL_INTERVAL);
+        if is_due {
+            *last_turn = Some(Instant::now());
+        }
+        is_due
     }
 }
 
