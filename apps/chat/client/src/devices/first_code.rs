@@ -5,8 +5,10 @@
 
 use super::state::DeviceState;
 use crate::error::Error;
+use crate::send_queue::flush;
 use crate::session::ChatSession;
 use crate::store::RECOVERY_CODE;
+use outvote_chat_core::ChatOperation;
 use outvote_chat_core::devices::{Chain, RecoveryCode};
 use outvote_sdk::PublicKey;
 use outvote_sdk::unstable::directory::files;
@@ -29,6 +31,25 @@ impl ChatSession {
         Ok(files::read_secret(&self.recovery_code_file()?)?.and_then(|text| RecoveryCode::parse(&text)))
     }
 
+    /// Waits for the outcome of a device list that an earlier run has left, and returns true if
+    /// there was one. Call this before you list a new code, because the earlier list would win, and
+    /// the new code would have overwritten the only copy of the code in that list.
+    pub async fn settle_device_list(&self) -> Result<bool, Error> {
+        let is_pending = self.has_pending_device_list();
+        if is_pending {
+            self.with_deadline(Box::pin(flush(self))).await?;
+        }
+        Ok(is_pending)
+    }
+
+    /// An outbox that is missing or unreadable sends nothing, and must not prevent a recovery.
+    fn has_pending_device_list(&self) -> bool {
+        let waiting = self.sender().ok().and_then(|sender| sender.waiting().ok()).unwrap_or_default();
+        waiting
+            .iter()
+            .any(|bytes| matches!(ChatOperation::decode(bytes), Ok(ChatOperation::SetDevices { .. })))
+    }
+
     /// Runs `listing`, which submits a device list with `code`. That list may be committed after
     /// this process has ended, so the code and the task of sharing the room keys are stored first.
     /// `old` is the code that a recovery cancels.
@@ -43,6 +64,8 @@ impl ChatSession {
         let earlier_code = self.unsaved_recovery_code()?;
         let earlier_sharing = keyring.update(|data| data.begin_replacing(old, key))?;
         self.store_recovery_code(code)?;
+        // The list revokes the saved code, so backups need the user's keys again.
+        remove(&self.identity()?.recoverable_marker())?;
         let listed = listing.await.map(drop);
         if listed.as_ref().is_err_and(Error::is_rejection) {
             match earlier_code {
@@ -155,7 +178,11 @@ impl ChatSession {
         let marker = self.identity()?.recoverable_marker();
         let unshared = self.unshared_code()?;
         let opens_rooms = chain.listed().any(|(key, record)| record.is_code && Some(*key) != unshared);
-        match (opens_rooms && !path.exists(), marker.exists()) {
+        let unsaved = self.unsaved_recovery_code()?;
+        let was_never_listed = unsaved.is_some_and(|code| chain.key(&code.keys().public_key()).is_none());
+        let is_saved = was_never_listed || !path.exists();
+        let is_being_replaced = unshared.is_some() && self.has_pending_device_list();
+        match (opens_rooms && is_saved && !is_being_replaced, marker.exists()) {
             (true, false) => Ok(files::replace(&marker, b"")?),
             (false, true) => remove(&marker),
             _ => Ok(()),

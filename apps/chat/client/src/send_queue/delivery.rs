@@ -40,7 +40,7 @@ fn needs_no_queue(operation: &ChatOperation, keyring: &Keyring) -> bool {
 
 /// Waits until everything now in the outbox has an outcome, so that any pending removal of a member
 /// has taken effect.
-async fn flush(session: &ChatSession) -> Result<(), Error> {
+pub(crate) async fn flush(session: &ChatSession) -> Result<(), Error> {
     Box::pin(session.wait_for_stores()).await?;
     let sender = session.sender()?;
     let before = sender.waiting()?;

@@ -18,4 +18,5 @@ mod order;
 mod pipeline;
 mod retry;
 
+pub(crate) use delivery::flush;
 pub use import::{ImportMode, ImportOutcome, Importer};

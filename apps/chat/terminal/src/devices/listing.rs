@@ -28,7 +28,8 @@ pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, Comma
                 .into(),
         );
     }
-    if context.unsaved_recovery_code()?.is_some() {
+    let unsaved = context.unsaved_recovery_code()?;
+    if unsaved.is_some_and(|code| own.chain.key(&code.keys().public_key()).is_some()) {
         lines.push(
             "your recovery code exists only on this disk. Show it with `outvote chat devices code`".into(),
         );

@@ -86,6 +86,7 @@ fn show_pending_code(
 
 impl Code {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        context.settle_device_list().await?;
         if context.unsaved_recovery_code()?.is_some()
             && let Some(code) = Box::pin(context.ensure_recovery_code()).await?
         {
@@ -121,6 +122,9 @@ impl Recover {
         check_folder(context)?;
         let code = input::recovery_code().await?.ok_or_else(|| CommandError::usage(NOT_YOURS))?;
         let (mut own, is_proven) = DeviceState::of_recovery_code(context, &code).await?;
+        if context.for_user(&own.report.name).settle_device_list().await? {
+            (own, _) = DeviceState::of_recovery_code(context, &code).await?;
+        }
         if !is_proven {
             note(OLDER_CODE);
         }

@@ -15,6 +15,7 @@ use outvote_testkit::{
 use serde_json::Value;
 use std::fs;
 use std::sync::Arc;
+use std::time::Duration;
 
 const HOME: &str = "net/replica-0";
 
@@ -47,8 +48,7 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
     stage.done(&["testnet", "-o", "net", "--mode", "federated", "-n", "3", "--starting-port", &port]);
-    let [replica, _second, _third] = [0, 1, 2].map(|id| Running::start(&stage, &format!("net/replica-{id}")));
-    wait_for_quorum(&stage, HOME);
+    let replicas = start_replicas(&stage);
     let adas_code = save_code(at_terminal(&stage, &["chat", "register", "ada", "--home", HOME]));
     let invited = chat(&stage, (HOME, "ada"), &["invite", "lobby"]);
     let link = invited.lines().next().unwrap();
@@ -69,6 +69,7 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
     recover(&stage, "new-phone", &bens_code);
     assert!(chat(&stage, ("new-phone", "ben"), &["history", "diary"]).contains("ben: only ben knows"));
     a_later_command_finishes_a_recovery_that_replaces_the_code(&stage, link, &bens_code);
+    let [replica, _second, _third] = a_second_attempt_shows_the_code_of_the_first(&stage, replicas);
 
     stage.done(&["backup", "backup", "--home", HOME]);
     drop(replica);
@@ -116,6 +117,40 @@ fn a_later_command_finishes_a_recovery_that_replaces_the_code(stage: &Stage, lin
     assert_eq!(stage.json(&["chat", "devices", "code", "--home", "tablet"])["code"], new.to_string());
     recover(stage, "laptop", &new.to_string());
     assert!(chat(stage, ("laptop", "ben"), &["history", "diary"]).contains("ben: only ben knows"));
+}
+
+fn start_replicas(stage: &Stage) -> [Running; 3] {
+    let replicas = [0, 1, 2].map(|id| Running::start(stage, &format!("net/replica-{id}")));
+    wait_for_quorum(stage, HOME);
+    replicas
+}
+
+/// The first attempt to replace Ben's code ends while its device list is only in the outbox.
+fn a_second_attempt_shows_the_code_of_the_first(stage: &Stage, replicas: [Running; 3]) -> [Running; 3] {
+    let code = RecoveryCode::generate();
+    let outbox = own_file(&stage.path("laptop"), "ben", "outbox").unwrap();
+    let is_stored = || {
+        let contents: Value = serde_json::from_slice(&fs::read(&outbox).unwrap()).unwrap();
+        contents["waiting"].as_array().is_some_and(|waiting| !waiting.is_empty())
+    };
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let session = ChatSession::new(HomeDir::new(stage.path("laptop")).dir(), None, Arc::new(Silent));
+        let mut devices = DeviceState::of(&session).await.unwrap();
+        drop(replicas);
+        let stored = async {
+            while !is_stored() {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        tokio::select! {
+            ended = devices.replace_recovery_code(&session, &code) => panic!("{ended:?}"),
+            stored = tokio::time::timeout(PATIENCE, stored) => stored.unwrap(),
+        }
+    });
+    assert!(own_file(&stage.path("laptop"), "ben", "recoverable").is_none());
+    let replicas = start_replicas(stage);
+    assert_eq!(stage.json(&["chat", "devices", "code", "--home", "laptop"])["code"], code.to_string());
+    replicas
 }
 
 fn restore(stage: &Stage) -> Running {
