@@ -8,6 +8,8 @@
 mod changes;
 #[path = "world/common/mod.rs"]
 mod common;
+#[path = "world/lost_lock.rs"]
+mod lost_lock;
 // These tests need the counters, which come with the injected bugs.
 #[path = "world/operation_costs.rs"]
 mod operation_costs;
@@ -98,17 +100,10 @@ fn a_view_change_sent_once_is_caught() {
     is_caught_on(Bug::ViewChangeSentOnce, the_first_view_changes_are_lost);
 }
 
-/// A replica restarts with its state ahead of its log, and without its lock's certificate. The
-/// cluster needs its VIEWCHANGE, because another replica has retired its key.
-fn a_needed_replica_loses_the_certificate_of_its_lock() -> Option<String> {
-    let outcome = Run::of(3_864, Mode::default(), Some(Trust::Byzantine), Some(4)).simulate(false);
-    outcome.failure().map(str::to_owned)
-}
-
 // D23
 #[test]
 fn keeping_a_lock_whose_certificate_is_lost_is_caught() {
-    is_caught_on(Bug::UnprovenLockKept, a_needed_replica_loses_the_certificate_of_its_lock);
+    is_caught_on(Bug::UnprovenLockKept, lost_lock::a_needed_replica_loses_the_certificate_of_its_lock);
 }
 
 /// The first copy of every vote is lost.
