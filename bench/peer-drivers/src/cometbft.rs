@@ -104,12 +104,16 @@ pub async fn proposer(client: &mut HttpClient) -> Result<String, String> {
     address.as_str().map(str::to_owned).ok_or_else(|| format!("no proposer: {state}"))
 }
 
-/// The address of the validator's own key.
+/// The address of the validator's own key, once the validator accepts transactions.
 ///
 /// # Errors
-/// Fails if the validator does not respond.
+/// Fails if the validator does not respond, or is still catching up. Even in a new cluster, every
+/// validator starts in that state.
 pub async fn own_address(client: &mut HttpClient) -> Result<String, String> {
     let status = client.post(&call("status", json!({}))).await?;
+    if status["result"]["sync_info"]["catching_up"] == true {
+        return Err("a validator is still catching up".to_owned());
+    }
     let address = &status["result"]["validator_info"]["address"];
     address.as_str().map(str::to_owned).ok_or_else(|| format!("no address: {status}"))
 }

@@ -88,7 +88,7 @@ impl Target {
         batch: usize,
     ) -> Result<Self, String> {
         // This also applies to CometBFT, whose leader rotates: it shows that all validators
-        // respond.
+        // accept transactions.
         let leader = addresses[leader(kind, addresses).await?].as_str();
         let number = connections.clamp(1, clients.max(1));
         Ok(match kind {

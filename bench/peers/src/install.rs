@@ -11,7 +11,7 @@ const ETCD_MODULE: &str = "go.etcd.io/etcd/server/v3";
 const ETCD_VERSION: &str = "v3.7.5";
 /// CometBFT's command, in a supported release.
 const COMETBFT: &str = "github.com/cometbft/cometbft/cmd/cometbft";
-const COMETBFT_VERSION: &str = "0.38.27";
+const COMETBFT_VERSION: &str = "0.40.1";
 
 /// Builds and locates the other systems' programs.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
-//! Batches waiting operations into one proposal. openraft 0.9 waits for an fsync after each
-//! proposal, so without batching the disk's fsync rate would limit its throughput.
+//! Batches waiting operations into one proposal, so that they share the cost of a log entry.
 
+use crate::state::State;
 use crate::types::{Group, TypeConfig};
 use openraft::Raft;
 use serde_bytes::ByteBuf;
@@ -24,7 +24,7 @@ pub struct Groups {
 impl Groups {
     /// Starts the batching task.
     #[must_use]
-    pub fn start(raft: Raft<TypeConfig>) -> Self {
+    pub fn start(raft: Raft<TypeConfig, State>) -> Self {
         let (sender, mut receiver) = mpsc::channel::<Waiting>(WAITING_MAX);
         tokio::spawn(async move {
             let places = std::sync::Arc::new(tokio::sync::Semaphore::new(IN_FLIGHT_MAX));

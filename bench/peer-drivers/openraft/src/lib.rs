@@ -5,8 +5,6 @@
 //! implement openraft's storage traits, and `network` carries its messages. `groups` batches
 //! waiting operations into one log entry.
 
-#![allow(clippy::result_large_err, reason = "the errors are openraft's own")]
-
 mod types;
 
 mod log_file;

@@ -4,6 +4,7 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
+use tokio::sync::oneshot;
 
 /// A callback that receives the result of a write.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
@@ -42,13 +43,29 @@ impl LogFile {
         Ok((Self { sender, folder: folder.to_path_buf() }, records))
     }
 
-    /// Appends a record, and calls `done` once it is on disk.
-    pub fn append(&self, record: &[u8], done: Option<Done>) {
-        let mut bytes = Vec::with_capacity(record.len() + 4);
-        bytes.extend_from_slice(&u32::try_from(record.len()).unwrap_or(u32::MAX).to_le_bytes());
-        bytes.extend_from_slice(record);
+    /// Appends records, and calls `done` once they and all earlier records are on disk.
+    pub fn append(&self, records: &[Vec<u8>], done: Option<Done>) {
+        let mut bytes = Vec::with_capacity(records.iter().map(|record| record.len() + 4).sum());
+        for record in records {
+            bytes.extend_from_slice(&u32::try_from(record.len()).unwrap_or(u32::MAX).to_le_bytes());
+            bytes.extend_from_slice(record);
+        }
         // The thread runs until the process exits.
         let _ = self.sender.send((bytes, done.map(Callback)));
+    }
+
+    /// Waits until all appended records are on disk.
+    ///
+    /// # Errors
+    /// Fails if the log cannot be written.
+    pub async fn flush(&self) -> io::Result<()> {
+        let (sender, receiver) = oneshot::channel();
+        let done = move |written| {
+            // The caller may have given up.
+            let _ = sender.send(written);
+        };
+        self.append(&[], Some(Box::new(done)));
+        receiver.await.map_err(io::Error::other)?
     }
 
     /// Durably replaces a small file next to the log.

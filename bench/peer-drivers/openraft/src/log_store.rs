@@ -2,10 +2,10 @@
 
 use crate::log_file::LogFile;
 use crate::types::TypeConfig;
-use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{
-    AnyError, Entry, LogId, LogState, OptionalSend, RaftLogReader, StorageError, StorageIOError, Vote,
-};
+use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::type_config::alias::{EntryOf, LogIdOf, VoteOf};
+use openraft::{LogIdOptionExt as _, LogState, OptionalSend, RaftLogReader};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -17,12 +17,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// The name of the file that stores the vote.
 const VOTE: &str = "vote";
 
-type Entries = BTreeMap<u64, Entry<TypeConfig>>;
-type Failure = StorageError<u64>;
+type Entry = EntryOf<TypeConfig>;
+type Entries = BTreeMap<u64, Entry>;
 
 #[derive(Debug, Serialize, Deserialize)]
 enum Record {
-    Append(Entry<TypeConfig>),
+    Append(Entry),
     Truncate(u64),
 }
 
@@ -33,8 +33,12 @@ pub struct LogStore {
     file: LogFile,
 }
 
-fn corrupt(error: postcard::Error) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, error)
+fn encode(value: &impl Serialize) -> io::Result<Vec<u8>> {
+    postcard::to_vec(value).map_err(io::Error::other)
+}
+
+fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
+    postcard::from_bytes_exact(bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
 impl LogStore {
@@ -46,7 +50,7 @@ impl LogStore {
         let (file, records) = LogFile::open(folder)?;
         let mut entries = Entries::new();
         for record in records {
-            match postcard::from_bytes(&record).map_err(corrupt)? {
+            match decode(&record)? {
                 Record::Append(entry) => {
                     entries.insert(entry.log_id.index, entry);
                 }
@@ -64,23 +68,23 @@ impl LogStore {
     }
 }
 
-fn encoded(record: &Record) -> Result<Vec<u8>, Failure> {
-    postcard::to_stdvec(record).map_err(|error| StorageIOError::write_logs(AnyError::new(&error)).into())
-}
-
 impl RaftLogReader<TypeConfig> for LogStore {
     async fn try_get_log_entries<Range: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: Range,
-    ) -> Result<Vec<Entry<TypeConfig>>, Failure> {
+    ) -> io::Result<Vec<Entry>> {
         Ok(self.entries().range(range).map(|(_, entry)| entry.clone()).collect())
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<VoteOf<TypeConfig>>> {
+        self.file.read(VOTE).map(|bytes| decode(&bytes)).transpose()
     }
 }
 
 impl RaftLogStorage<TypeConfig> for LogStore {
     type LogReader = Self;
 
-    async fn get_log_state(&mut self) -> Result<LogState<TypeConfig>, Failure> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<TypeConfig>> {
         let last_log_id = self.entries().values().next_back().map(|entry| entry.log_id);
         Ok(LogState { last_purged_log_id: None, last_log_id })
     }
@@ -89,49 +93,36 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         self.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), Failure> {
-        let bytes = postcard::to_stdvec(vote).map_err(corrupt);
-        let saved = bytes.and_then(|bytes| self.file.replace(VOTE, &bytes));
-        saved.map_err(|error| StorageIOError::write_vote(&error).into())
+    async fn save_vote(&mut self, vote: &VoteOf<TypeConfig>) -> io::Result<()> {
+        // openraft requires votes and entries to reach the disk in the order of its calls.
+        self.file.flush().await?;
+        self.file.replace(VOTE, &encode(vote)?)
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote<u64>>, Failure> {
-        let Some(bytes) = self.file.read(VOTE) else { return Ok(None) };
-        postcard::from_bytes(&bytes).map(Some).map_err(|error| StorageIOError::read_vote(&error).into())
-    }
-
-    async fn append<Some>(&mut self, entries: Some, callback: LogFlushed<TypeConfig>) -> Result<(), Failure>
+    async fn append<Batch>(&mut self, entries: Batch, callback: IOFlushed<TypeConfig>) -> io::Result<()>
     where
-        Some: IntoIterator<Item = Entry<TypeConfig>> + OptionalSend,
-        Some::IntoIter: OptionalSend,
+        Batch: IntoIterator<Item = Entry> + OptionalSend,
+        Batch::IntoIter: OptionalSend,
     {
-        let mut callback = Some(callback);
-        let mut entries = entries.into_iter().peekable();
-        while let Some(entry) = entries.next() {
+        let mut records = Vec::new();
+        for entry in entries {
             let record = Record::Append(entry);
-            let bytes = encoded(&record)?;
+            records.push(encode(&record)?);
             let Record::Append(entry) = record else { continue };
             self.entries().insert(entry.log_id.index, entry);
-            // Records are written in order, so all are on disk once the last one is.
-            let last = if entries.peek().is_none() { callback.take() } else { None };
-            let done = last.map(|callback| {
-                Box::new(move |written| callback.log_io_completed(written)) as crate::log_file::Done
-            });
-            self.file.append(&bytes, done);
         }
-        if let Some(callback) = callback {
-            callback.log_io_completed(Ok(()));
-        }
+        self.file.append(&records, Some(Box::new(move |written| callback.io_completed(written))));
         Ok(())
     }
 
-    async fn truncate(&mut self, log_id: LogId<u64>) -> Result<(), Failure> {
-        self.entries().split_off(&log_id.index);
-        self.file.append(&encoded(&Record::Truncate(log_id.index))?, None);
+    async fn truncate_after(&mut self, last_kept: Option<LogIdOf<TypeConfig>>) -> io::Result<()> {
+        let from = last_kept.next_index();
+        self.entries().split_off(&from);
+        self.file.append(&[encode(&Record::Truncate(from))?], None);
         Ok(())
     }
 
-    async fn purge(&mut self, _: LogId<u64>) -> Result<(), Failure> {
+    async fn purge(&mut self, _: LogIdOf<TypeConfig>) -> io::Result<()> {
         Ok(())
     }
 }

@@ -31,7 +31,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     // Use the defaults, except that snapshots are off: runs are short and the whole log is kept.
     let config = Config { snapshot_policy: SnapshotPolicy::Never, ..Config::default() }.validate()?;
     let log = LogStore::open(&arguments.folder)?;
-    let raft: Raft<TypeConfig> =
+    let raft: Raft<TypeConfig, State> =
         Raft::new(arguments.id, Arc::new(config), Network, log, State::default()).await?;
     let own = arguments.members.get(usize::try_from(arguments.id)?).ok_or("no address for this id")?;
     let listener = TcpListener::bind(own).await?;

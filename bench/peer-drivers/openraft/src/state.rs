@@ -1,54 +1,52 @@
 //! The state machine: an in-memory map, rebuilt from the log at startup.
 
 use crate::types::TypeConfig;
-use openraft::storage::{RaftStateMachine, Snapshot};
-use openraft::{
-    AnyError, BasicNode, Entry, EntryPayload, LogId, OptionalSend, RaftSnapshotBuilder, SnapshotMeta,
-    StorageError, StorageIOError, StoredMembership,
-};
+use futures_util::{Stream, TryStreamExt as _};
+use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf};
+use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, StoredMembership};
 use std::collections::HashMap;
-use std::io::Cursor;
+use std::io;
 
 /// The length of a key in bytes.
 const KEY_BYTES: usize = 24;
 
-type Failure = StorageError<u64>;
-
 /// The state of one member.
 #[derive(Clone, Debug, Default)]
 pub struct State {
-    applied: Option<LogId<u64>>,
-    membership: StoredMembership<u64, BasicNode>,
+    applied: Option<LogIdOf<TypeConfig>>,
+    membership: StoredMembershipOf<TypeConfig>,
     values: HashMap<Vec<u8>, Vec<u8>>,
 }
 
 /// The error for any use of snapshots. The whole log is kept, so no member needs one.
-fn none() -> Failure {
-    StorageIOError::read_snapshot(None, AnyError::error("this store takes no snapshots")).into()
+pub(crate) fn no_snapshots() -> io::Error {
+    io::Error::new(io::ErrorKind::Unsupported, "this store takes no snapshots")
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for State {
-    async fn build_snapshot(&mut self) -> Result<Snapshot<TypeConfig>, Failure> {
-        Err(none())
+    type SnapshotData = ();
+
+    async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<TypeConfig, ()>> {
+        Err(no_snapshots())
     }
 }
 
 impl RaftStateMachine<TypeConfig> for State {
+    type SnapshotData = ();
     type SnapshotBuilder = Self;
 
     async fn applied_state(
         &mut self,
-    ) -> Result<(Option<LogId<u64>>, StoredMembership<u64, BasicNode>), Failure> {
+    ) -> io::Result<(Option<LogIdOf<TypeConfig>>, StoredMembershipOf<TypeConfig>)> {
         Ok((self.applied, self.membership.clone()))
     }
 
-    async fn apply<Entries>(&mut self, entries: Entries) -> Result<Vec<()>, Failure>
+    async fn apply<Entries>(&mut self, mut entries: Entries) -> io::Result<()>
     where
-        Entries: IntoIterator<Item = Entry<TypeConfig>> + OptionalSend,
-        Entries::IntoIter: OptionalSend,
+        Entries: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + OptionalSend,
     {
-        let mut answers = Vec::new();
-        for entry in entries {
+        while let Some((entry, responder)) = entries.try_next().await? {
             self.applied = Some(entry.log_id);
             match entry.payload {
                 EntryPayload::Blank => {}
@@ -62,28 +60,22 @@ impl RaftStateMachine<TypeConfig> for State {
                     }
                 }
             }
-            answers.push(());
+            if let Some(responder) = responder {
+                responder.send(());
+            }
         }
-        Ok(answers)
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
         Self::default()
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<Cursor<Vec<u8>>>, Failure> {
-        Err(none())
+    async fn install_snapshot(&mut self, _: &SnapshotMetaOf<TypeConfig>, (): ()) -> io::Result<()> {
+        Err(no_snapshots())
     }
 
-    async fn install_snapshot(
-        &mut self,
-        _: &SnapshotMeta<u64, BasicNode>,
-        _: Box<Cursor<Vec<u8>>>,
-    ) -> Result<(), Failure> {
-        Err(none())
-    }
-
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<TypeConfig>>, Failure> {
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf<TypeConfig, ()>>> {
         Ok(None)
     }
 }
