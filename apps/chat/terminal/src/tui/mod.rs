@@ -35,6 +35,7 @@ use ratatui::crossterm::event::{DisableBracketedPaste, EnableBracketedPaste, Eve
 use ratatui::crossterm::{event, execute};
 use state::State;
 use std::io::{IsTerminal as _, stdout};
+use std::iter::{from_fn, once};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -151,7 +152,8 @@ impl Drop for PasteMarks {
     }
 }
 
-/// Runs the event loop, redrawing after every event until the user quits.
+/// Runs the event loop until the user quits. Drawing is most of its work, so it draws once for all
+/// the updates that are waiting, and not at all for a poll that has found nothing.
 async fn event_loop(
     terminal: &mut ratatui::DefaultTerminal,
     state: &mut State,
@@ -162,10 +164,13 @@ async fn event_loop(
 ) -> Result<(), CommandError> {
     let mut keys = listen();
     let mut own_marks = OwnMarks::default();
+    let mut is_outdated = true;
     loop {
         let waiting = state.room.as_ref().and_then(|room| state.unconfirmed.last(room));
         state.last_withdrawal_index = waiting.and_then(|entry| worker.context.withdrawal_index_of(entry));
-        terminal.draw(|frame| view::draw(frame, state)).map_err(CommandError::failed)?;
+        if std::mem::take(&mut is_outdated) {
+            terminal.draw(|frame| view::draw(frame, state)).map_err(CommandError::failed)?;
+        }
         notices.notify(state, &worker.context);
         worker.mark_read(state.rooms.marks());
         own_marks.update(state, &worker.context);
@@ -177,6 +182,7 @@ async fn event_loop(
         tokio::select! {
             event = keys.recv() => {
                 let Some(event) = event else { break };
+                is_outdated = true;
                 match keyboard::on_event(state, &event) {
                     Some(Action::Quit) => break,
                     Some(Action::ShowRoom(room)) => worker.show_room(room),
@@ -186,8 +192,11 @@ async fn event_loop(
                 }
             }
             Some(update) = new_events.recv() => {
-                if let Some(room) = state.apply_update(update) {
-                    worker.show_room(room);
+                for update in once(update).chain(from_fn(|| new_events.try_recv().ok())).take(QUEUE) {
+                    is_outdated |= state.may_change_with(&update);
+                    if let Some(room) = state.apply_update(update) {
+                        worker.show_room(room);
+                    }
                 }
             }
             () = stop.recv() => break,

@@ -10,7 +10,7 @@ use std::ops::Range;
 #[derive(Debug, Default)]
 pub(super) struct Visit {
     /// True once the room's entries have arrived.
-    is_loaded: bool,
+    pub(super) is_loaded: bool,
     /// True once the view has moved to the first unread message.
     is_placed: bool,
     /// The index after the user's last own message or their arrival. Nothing before it is unread.
@@ -192,6 +192,18 @@ mod tests {
             press(&mut state, KeyCode::PageDown, 5);
             assert_eq!(state.visit.read_to, Some(1 + count));
         }
+    }
+
+    #[test]
+    fn an_empty_poll_is_drawn_only_if_it_opens_the_room_or_ends_an_error() {
+        let mut state = watching();
+        let empty = || Update::Entries { room: "lobby".into(), entries: Vec::new() };
+        assert!(state.may_change_with(&empty()));
+        let shown = receive(&mut state, 0..3, 1);
+        assert!(!state.may_change_with(&empty()));
+        assert_eq!(receive(&mut state, 3..3, 1), shown);
+        state.apply_update(Update::PollError("no replica responds".into()));
+        assert!(state.may_change_with(&empty()));
     }
 
     #[test]

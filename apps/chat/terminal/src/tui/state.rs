@@ -140,6 +140,12 @@ impl State {
         }
     }
 
+    /// Returns false if the screen would look the same after this update.
+    pub(super) fn may_change_with(&self, update: &Update) -> bool {
+        let is_empty_poll = matches!(update, Update::Entries { entries, .. } if entries.is_empty());
+        !is_empty_poll || !self.visit.is_loaded || self.poll_error.is_some()
+    }
+
     /// Applies an update from the background worker. Returns the room to switch to, if it changes.
     pub(super) fn apply_update(&mut self, update: Update) -> Option<String> {
         match update {
