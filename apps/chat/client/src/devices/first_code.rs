@@ -20,6 +20,11 @@ use std::time::Duration;
 
 const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
+/// The right to list a new recovery code. Two processes would replace each other's codes.
+pub(super) struct CodeLock {
+    _lock: Lock,
+}
+
 impl ChatSession {
     /// Returns the path of the file that holds the user's recovery code until they have saved it.
     pub fn recovery_code_file(&self) -> Result<PathBuf, Error> {
@@ -31,9 +36,13 @@ impl ChatSession {
         Ok(files::read_secret(&self.recovery_code_file()?)?.and_then(|text| RecoveryCode::parse(&text)))
     }
 
+    /// Returns the key of the recovery code that the user has not saved yet, if there is one.
+    pub fn unsaved_recovery_key(&self) -> Result<Option<PublicKey>, Error> {
+        Ok(self.unsaved_recovery_code()?.map(|code| code.keys().public_key()))
+    }
+
     /// Waits for the outcome of a device list that an earlier run has left, and returns true if
-    /// there was one. Call this before you list a new code, because the earlier list would win, and
-    /// the new code would have overwritten the only copy of the code in that list.
+    /// there was one. Until then, a new recovery code is refused.
     pub async fn settle_device_list(&self) -> Result<bool, Error> {
         let is_pending = self.has_pending_device_list();
         if is_pending {
@@ -50,15 +59,52 @@ impl ChatSession {
             .any(|bytes| matches!(ChatOperation::decode(bytes), Ok(ChatOperation::SetDevices { .. })))
     }
 
+    /// Waits until no other process is listing a new code.
+    pub(super) async fn lock_codes(&self) -> Result<CodeLock, Error> {
+        let path = self.recovery_code_file()?.with_added_extension("lock");
+        let lock = Lock::dedicated(&path).map_err(|error| files::cannot("create", &path, &error))?;
+        while matches!(lock.try_lock(), Err(fs::TryLockError::WouldBlock)) {
+            tokio::time::sleep(LOCK_POLL_INTERVAL).await;
+        }
+        self.require_keyring()?.reload()?;
+        Ok(CodeLock { _lock: lock })
+    }
+
+    /// Gives a listed code the room keys that it still lacks.
+    async fn finish_listed_code(&self) -> Result<(), Error> {
+        let Some(key) = self.unshared_code()? else { return Ok(()) };
+        if DeviceState::of(self).await?.chain.listed().any(|(listed, _)| *listed == key) {
+            self.with_deadline(Box::pin(self.share_room_keys(key))).await?;
+        }
+        Ok(())
+    }
+
     /// Runs `listing`, which submits a device list with `code`. That list may be committed after
     /// this process has ended, so the code and the task of sharing the room keys are stored first.
     /// `old` is the code that a recovery cancels.
     pub(super) async fn list_new_code(
         &self,
+        _lock: &CodeLock,
         code: &RecoveryCode,
         old: Option<&RecoveryCode>,
         listing: impl Future<Output = Result<bool, Error>>,
     ) -> Result<(), Error> {
+        // The pending list would win, and `code` would overwrite the only copy of that list's code.
+        if self.has_pending_device_list() {
+            return Err(Error::refused(
+                "an earlier change of your devices is still pending, so no new recovery code was created. \
+                 Finish that change with `outvote chat devices code`",
+            ));
+        }
+        // The keyring has room for one such task, and the earlier code stays if this list fails. A
+        // recovery checks this itself, because its device may not be listed yet.
+        if old.is_none() {
+            Box::pin(self.finish_listed_code()).await.map_err(|error| {
+                Error::refused(format!(
+                    "no new recovery code was created, because the last one may still lack room keys: {error}"
+                ))
+            })?;
+        }
         let keyring = self.require_keyring()?;
         let key = code.keys().public_key();
         let earlier_code = self.unsaved_recovery_code()?;
@@ -80,8 +126,7 @@ impl ChatSession {
     /// Returns true if a listed code still lacks room keys from this device, or exists only in its
     /// file. The user has shown that they have `used`.
     pub(super) fn has_unfinished_code(&self, chain: &Chain, used: PublicKey) -> Result<bool, Error> {
-        let unsaved = self.unsaved_recovery_code()?.map(|code| code.keys().public_key());
-        let unfinished = [self.unshared_code()?, unsaved.filter(|key| *key != used)];
+        let unfinished = [self.unshared_code()?, self.unsaved_recovery_key()?.filter(|key| *key != used)];
         Ok(chain.listed().any(|(key, _)| unfinished.contains(&Some(*key))))
     }
 
@@ -106,14 +151,8 @@ impl ChatSession {
         if self.dir.committee()?.committee.demo {
             return Ok(None);
         }
-        let path = self.recovery_code_file()?;
-        let lock_path = path.with_added_extension("lock");
-        let lock =
-            Lock::dedicated(&lock_path).map_err(|error| files::cannot("create", &lock_path, &error))?;
-        // Two processes would replace each other's codes.
-        while matches!(lock.try_lock(), Err(fs::TryLockError::WouldBlock)) {
-            tokio::time::sleep(LOCK_POLL_INTERVAL).await;
-        }
+        let lock = self.lock_codes().await?;
+        self.settle_device_list().await?;
         let mut devices = DeviceState::of(self).await?;
         let code = match self.unsaved_recovery_code()? {
             Some(code) => code,
@@ -122,7 +161,7 @@ impl ChatSession {
         };
         let key = code.keys().public_key();
         if !has_code(&devices.chain) {
-            devices.replace_recovery_code(self, &code).await?;
+            devices.list_code(self, &lock, &code).await?;
         } else if devices.chain.key(&key).is_none() {
             // The device list with this code has not been committed, so the earlier code counts.
             return Ok(None);
@@ -165,21 +204,20 @@ impl ChatSession {
     /// a code outside this directory that opens their rooms.
     pub(super) fn update_recovery_files(&self, chain: &Chain) -> Result<(), Error> {
         let path = self.recovery_code_file()?;
-        if let Some(code) = self.unsaved_recovery_code()? {
+        let unsaved = self.unsaved_recovery_key()?;
+        if unsaved.is_some() {
             // Another process records a new code in the keyring before it writes the file.
             self.require_keyring()?.reload()?;
-            let key = code.keys().public_key();
-            let may_be_pending = self.unshared_code()? == Some(key);
-            let is_abandoned = has_code(chain) && !may_be_pending;
-            if chain.key(&key).map_or(is_abandoned, |record| record.struck.is_some()) {
-                remove(&path)?;
-            }
+        }
+        let unshared = self.unshared_code()?;
+        let record = unsaved.and_then(|key| chain.key(&key));
+        let was_never_listed = unsaved.is_some() && record.is_none();
+        let is_abandoned = was_never_listed && has_code(chain) && unshared != unsaved;
+        if is_abandoned || record.is_some_and(|record| record.struck.is_some()) {
+            remove(&path)?;
         }
         let marker = self.identity()?.recoverable_marker();
-        let unshared = self.unshared_code()?;
         let opens_rooms = chain.listed().any(|(key, record)| record.is_code && Some(*key) != unshared);
-        let unsaved = self.unsaved_recovery_code()?;
-        let was_never_listed = unsaved.is_some_and(|code| chain.key(&code.keys().public_key()).is_none());
         let is_saved = was_never_listed || !path.exists();
         let is_being_replaced = unshared.is_some() && self.has_pending_device_list();
         match (opens_rooms && is_saved && !is_being_replaced, marker.exists()) {

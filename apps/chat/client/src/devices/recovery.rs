@@ -1,5 +1,6 @@
 //! Creates recovery codes, and restores a user's name with one.
 
+use super::first_code::CodeLock;
 use super::new_device::{NewDevice, make_default};
 use super::state::{DeviceState, catch_up, device_tampering, is_listed, next_list};
 use crate::e2ee::Device;
@@ -18,11 +19,21 @@ impl DeviceState {
         session: &ChatSession,
         code: &RecoveryCode,
     ) -> Result<(), Error> {
+        let lock = session.lock_codes().await?;
+        self.list_code(session, &lock, code).await
+    }
+
+    pub(super) async fn list_code(
+        &mut self,
+        session: &ChatSession,
+        lock: &CodeLock,
+        code: &RecoveryCode,
+    ) -> Result<(), Error> {
         let me = session.sender()?.key();
         let is_kept = |key: &PublicKey, record: &DeviceRecord| is_listed(key, record) && !record.is_code;
         let next =
             |chain: &Chain| next_list(chain, me, is_kept, Vec::new(), vec![code.listed(&chain.person())]);
-        session.list_new_code(code, None, Box::pin(self.change(session, None, next))).await
+        session.list_new_code(lock, code, None, Box::pin(self.change(session, None, next))).await
     }
 
     /// Finds the owner of a recovery code, and verifies their device lists. The flag is false for a
@@ -162,6 +173,7 @@ impl<'a> Recovery<'a> {
         let Some(new_code) = self.new_code else {
             return devices.change(user_session, Some(&keys), next).await.map(drop);
         };
+        let lock = user_session.lock_codes().await?;
         // A second new code would overwrite the only copy of the first, or of its predecessor.
         if user_session.has_unfinished_code(&devices.chain, code_key)? {
             return Err(Error::refused(
@@ -170,6 +182,6 @@ impl<'a> Recovery<'a> {
             ));
         }
         let listing = Box::pin(devices.change(user_session, Some(&keys), next));
-        user_session.list_new_code(new_code, Some(self.code), listing).await
+        user_session.list_new_code(&lock, new_code, Some(self.code), listing).await
     }
 }

@@ -28,8 +28,7 @@ pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, Comma
                 .into(),
         );
     }
-    let unsaved = context.unsaved_recovery_code()?;
-    if unsaved.is_some_and(|code| own.chain.key(&code.keys().public_key()).is_some()) {
+    if context.unsaved_recovery_key()?.is_some_and(|key| own.chain.key(&key).is_some()) {
         lines.push(
             "your recovery code exists only on this disk. Show it with `outvote chat devices code`".into(),
         );

@@ -69,6 +69,7 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
     recover(&stage, "new-phone", &bens_code);
     assert!(chat(&stage, ("new-phone", "ben"), &["history", "diary"]).contains("ben: only ben knows"));
     a_later_command_finishes_a_recovery_that_replaces_the_code(&stage, link, &bens_code);
+    a_listed_code_gets_its_room_keys_even_if_its_replacement_fails(&stage, &bens_code);
     let [replica, _second, _third] = a_second_attempt_shows_the_code_of_the_first(&stage, replicas);
 
     stage.done(&["backup", "backup", "--home", HOME]);
@@ -119,6 +120,22 @@ fn a_later_command_finishes_a_recovery_that_replaces_the_code(stage: &Stage, lin
     assert!(chat(stage, ("laptop", "ben"), &["history", "diary"]).contains("ben: only ben knows"));
 }
 
+fn a_listed_code_gets_its_room_keys_even_if_its_replacement_fails(stage: &Stage, revoked: &str) {
+    let path = own_file(&stage.path("laptop"), "ben", "keyring").unwrap();
+    let is_shared =
+        || serde_json::from_slice::<Value>(&fs::read(&path).unwrap()).unwrap()["unshared_code"] == "";
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let session = ChatSession::new(HomeDir::new(stage.path("laptop")).dir(), None, Arc::new(Silent));
+        let mut devices = DeviceState::of(&session).await.unwrap();
+        devices.replace_recovery_code(&session, &RecoveryCode::generate()).await.unwrap();
+        assert!(!is_shared());
+        all_reach_each_other(stage, "net");
+        let revoked = RecoveryCode::parse(revoked).unwrap();
+        assert!(devices.replace_recovery_code(&session, &revoked).await.unwrap_err().is_rejection());
+    });
+    assert!(is_shared());
+}
+
 fn start_replicas(stage: &Stage) -> [Running; 3] {
     let replicas = [0, 1, 2].map(|id| Running::start(stage, &format!("net/replica-{id}")));
     wait_for_quorum(stage, HOME);
@@ -146,6 +163,9 @@ fn a_second_attempt_shows_the_code_of_the_first(stage: &Stage, replicas: [Runnin
             ended = devices.replace_recovery_code(&session, &code) => panic!("{ended:?}"),
             stored = tokio::time::timeout(PATIENCE, stored) => stored.unwrap(),
         }
+        let second = RecoveryCode::generate();
+        let refused = devices.replace_recovery_code(&session, &second).await.unwrap_err();
+        assert!(refused.to_string().contains("still pending"), "{refused}");
     });
     assert!(own_file(&stage.path("laptop"), "ben", "recoverable").is_none());
     let replicas = start_replicas(stage);
