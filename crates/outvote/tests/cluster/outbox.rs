@@ -1,6 +1,7 @@
 //! Tests that requests in the outbox survive a restart of the client program.
 
 use crate::support::{PATIENCE, count_of, settled, until};
+use futures_util::future::try_join_all;
 use outvote::application::Logic;
 use outvote::client::untyped::Outcome;
 use outvote::client::{Outbox, OutboxError, OutboxEvent};
@@ -8,6 +9,7 @@ use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Nonce, Operation};
 use outvote::{Answer, Application, Client, Cluster, Context, KeyPair, StateReader, StateWriter};
 use outvote_crypto::{sign_author_salted, sign_request};
+use outvote_types::limits::NONCE_WINDOW;
 use outvote_types::{BoundedVec, Digest, Domain, RequestBody};
 use std::fs;
 use std::path::Path;
@@ -89,6 +91,42 @@ async fn the_next_run_executes_stored_and_in_flight_requests_once_and_in_order()
     assert_journal(&client, &format!("a{digits}z")).await;
     assert_eq!(*reported.lock().unwrap(), format!("a{digits}").as_bytes());
     assert!(third.waiting().unwrap().is_empty());
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn concurrent_calls_wait_for_room_in_the_window_and_keep_their_order() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = Cluster::start(4, || Journal).await.unwrap();
+    let outbox = outbox(folder.path());
+    let client = links(&cluster).await;
+    let digits = "0123456789".repeat(10);
+    let stored: Vec<_> = digits.bytes().map(|digit| outbox.store([digit]).unwrap()).collect();
+    let deliveries = try_join_all(stored.iter().map(|request| request.deliver(&client)));
+    timeout(PATIENCE, deliveries).await.unwrap().unwrap();
+    assert_journal(&client, &digits).await;
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn a_displaced_request_sends_the_abandoned_ones_that_fill_the_window() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = Cluster::start(4, || Journal).await.unwrap();
+    let outbox = outbox(folder.path());
+    let client = links(&cluster).await;
+    outbox.connect(&client).await.unwrap();
+    let displaced = outbox.store("a").unwrap();
+    let later = "b".repeat(NONCE_WINDOW.try_into().unwrap());
+    later.bytes().for_each(|byte| drop(outbox.store([byte]).unwrap()));
+    // The first request has lost its nonce, and the later ones have taken all that were free.
+    let path = folder.path().join("outbox");
+    let mut file: serde_json::Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+    for (at, request) in file["waiting"].as_array_mut().unwrap().iter_mut().enumerate() {
+        request["nonce"] = (at > 0).then_some(at).into();
+    }
+    fs::write(&path, file.to_string()).unwrap();
+    timeout(PATIENCE, displaced.deliver(&client)).await.unwrap().unwrap();
+    assert_journal(&client, &format!("{later}a")).await;
     cluster.stop().await;
 }
 

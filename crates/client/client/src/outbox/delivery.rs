@@ -65,7 +65,11 @@ impl<'a> Delivery<'a> {
                 let Some(at) = waiting.iter().position(|request| Some(request.id) == own) else {
                     return Ok(None);
                 };
-                waiting.truncate(at + 1);
+                let later = waiting.split_off(at + 1);
+                // A request that has lost its nonce may find the window full of later requests.
+                if waiting[at].nonce.is_none() {
+                    waiting.extend(later.into_iter().filter(|request| request.nonce.is_some()));
+                }
             }
             let mut in_flight = Vec::new();
             let mut first_unnumbered = None;
