@@ -1,6 +1,6 @@
 //! Packages the published crates, and checks that each package is complete.
 //!
-//! CI only inspects the packages. `cargo xtask crates` also builds them, which takes minutes.
+//! `check --all` only inspects the packages. `cargo xtask crates` also builds them, which takes minutes.
 
 mod contents;
 mod verify;
@@ -23,7 +23,7 @@ struct Unpacked {
     directory: PathBuf,
 }
 
-/// The CI step.
+/// The step of `cargo xtask check --all`.
 pub(crate) fn check(tree: &Tree) -> Report {
     use_idle_time();
     let inspect = || {

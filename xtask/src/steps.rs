@@ -83,7 +83,7 @@ pub(crate) const TESTS: &[&str] = &[README, "slow", "units", "examples", "tests"
 
 /// The long steps that only compute, and have no timeout that a busy machine could miss. They call
 /// `use_idle_time`, and run while the real-time tests wait.
-const BACKGROUND: &[&str] = &["proof", "windows", "injection", "clippy", "mistakes"];
+const BACKGROUND: &[&str] = &["proof", "windows", "injection", "clippy", "features", "mistakes"];
 
 impl Step {
     /// Returns the steps that must finish first. Most tests run in real time. Next to a compiler of
@@ -124,7 +124,7 @@ pub(crate) const ALL: &[Step] = &[
     ci("python", "the Python programs: format, lints and types", python::run, &[README]),
     ci("go", "the Go program that runs Porcupine: format and lints", go::run, &[README]),
     ci("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[README]),
-    ci("crates", "every published crate can be packaged, and is complete", crates::check, &["licences"]),
+    release("crates", "every published crate can be packaged, and is complete", crates::check, &["licences"]),
     ci("page", "the web app: types, lints, and an up-to-date build", web_app::run, &[README]),
     ci("units", "the unit tests of the web app", web_app::unit_tests, &["page"]),
     ci(
@@ -167,11 +167,12 @@ pub(crate) const ALL: &[Step] = &[
     ci("examples", "the examples in the other crates' documentation pass", examples::run, &["build"]),
     // The next steps hold Cargo's lock for minutes, so they start after the last urgent build.
     release("injection", "the tests compile with the injected bugs", injected_bugs::build, &["examples"]),
-    ci(
-        "clippy",
-        "clippy and rustdoc have no warnings, with and without the demo feature",
-        clippy::run,
-        &["injection"],
+    ci("clippy", "clippy and rustdoc have no warnings", clippy::run, &["injection"]),
+    release(
+        "features",
+        "clippy has no warnings for the packaged program, and for the library on its own",
+        clippy::fewer_features,
+        &["clippy"],
     ),
     release(
         "mistakes",
@@ -191,7 +192,7 @@ pub(crate) const ALL: &[Step] = &[
         NAT.command,
         "replicas find each other behind every simulated kind of home router",
         |tree| of_command(nat::run(tree, "")),
-        &["measuring", "mistakes", "clippy", "proof", "windows"],
+        &["measuring", "mistakes", "features", "proof", "windows"],
     ),
     release(
         FILES.command,

@@ -1,6 +1,4 @@
-//! Runs `cargo clippy` on every target of every crate, on the packaged build, which lacks the
-//! `demo` feature, and on the library without its HTTP server and without `unstable`, which the
-//! chat enables in the whole workspace. It also runs `cargo doc`.
+//! Runs `cargo clippy` and `cargo doc`.
 
 use crate::priority::use_idle_time;
 use crate::process::{capture, low_priority_cargo, output};
@@ -12,17 +10,27 @@ const PROFILE: &[&str] = &["--quiet", "--release"];
 /// Every warning is an error, except that a reviewer decides whether a long function is too long.
 const LINT_LEVELS: &[&str] = &["--", "-D", "warnings", "--force-warn", "clippy::too_many_lines"];
 
+/// Checks every target of every crate, with all the features that the workspace enables.
 pub(crate) fn run(tree: &Tree) -> Report {
     use_idle_time();
     let check = || {
         let warnings = lint(tree, &["--workspace", "--all-targets"])?;
-        lint(tree, &["--workspace", "--no-default-features"])?;
-        lint(tree, &["--package=outvote", "--no-default-features"])?;
-        lint(tree, &["--package=outvote-operator"])?;
         document(tree)?;
         Ok::<_, String>(Report { warnings, ..Report::one_passed() })
     };
     check().unwrap_or_else(Report::one_failed)
+}
+
+/// Checks the packaged build, which lacks the `demo` feature, and the library without its HTTP
+/// server and without `unstable`, which the chat enables in the whole workspace.
+pub(crate) fn fewer_features(tree: &Tree) -> Report {
+    use_idle_time();
+    let check = || {
+        lint(tree, &["--workspace", "--no-default-features"])?;
+        lint(tree, &["--package=outvote", "--no-default-features"])?;
+        lint(tree, &["--package=outvote-operator"])
+    };
+    check().map_or_else(Report::one_failed, |_| Report::one_passed())
 }
 
 /// Runs Clippy, and returns its warnings.
