@@ -32,7 +32,7 @@ class Schedule {
     }
     const [next] = this.#actions;
     if (next !== undefined) {
-      this.#timer = setTimeout(() => this.#runDue(), next.atMs - performance.now());
+      this.#timer = setTimeout(() => this.#runDue(), Math.max(0, next.atMs - performance.now()));
     }
   }
 }
