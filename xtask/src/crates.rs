@@ -1,6 +1,6 @@
 //! Packages the published crates, and checks that each package is complete.
 //!
-//! `check --all` only inspects the packages. `cargo xtask crates` also builds them, which takes minutes.
+//! `check --all` only inspects the packages. `cargo xtask crates` also builds them.
 
 mod contents;
 mod verify;
