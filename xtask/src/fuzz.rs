@@ -141,6 +141,8 @@ fn prepare(tree: &Tree, targets: &[&str], out: &mut impl Write) -> io::Result<Re
             return Ok(Err("cargo-fuzz cannot be installed: `cargo install --locked cargo-fuzz`".to_owned()));
         }
     }
+    // The fuzzer has its own workspace, but must test the dependencies that the program ships.
+    fs::copy(tree.path("Cargo.lock"), tree.path("testing/fuzz/Cargo.lock"))?;
     let features = targets.iter().any(|name| name.starts_with("overlay_")).then_some("--features=overlay");
     for program in targets.iter().map(|name| program_of(name)).collect::<BTreeSet<_>>() {
         writeln!(out, "building the fuzzer's program `{program}`")?;
