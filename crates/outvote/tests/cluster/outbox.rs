@@ -110,11 +110,28 @@ async fn concurrent_calls_wait_for_room_in_the_window_and_keep_their_order() {
 
 #[tokio::test]
 async fn a_displaced_request_sends_the_abandoned_ones_that_fill_the_window() {
+    deliver_displaced(0).await;
+}
+
+#[tokio::test]
+#[ignore = "slow"]
+async fn a_displaced_request_is_sent_while_a_renumbered_one_waits_for_it() {
+    deliver_displaced(2).await;
+}
+
+/// Another program with the same key has used the first `taken` nonces of the window.
+async fn deliver_displaced(taken: usize) {
     let folder = tempfile::tempdir().unwrap();
     let cluster = Cluster::start(4, || Journal).await.unwrap();
+    let other_folder = tempfile::tempdir().unwrap();
+    let other = outbox(other_folder.path());
+    let other_client = links(&cluster).await;
     let outbox = outbox(folder.path());
     let client = links(&cluster).await;
     outbox.connect(&client).await.unwrap();
+    for _ in 0..taken {
+        other.submit(&other_client, "x").await.unwrap();
+    }
     let displaced = outbox.store("a").unwrap();
     let later = "b".repeat(NONCE_WINDOW.try_into().unwrap());
     later.bytes().for_each(|byte| drop(outbox.store([byte]).unwrap()));
@@ -126,7 +143,8 @@ async fn a_displaced_request_sends_the_abandoned_ones_that_fill_the_window() {
     }
     fs::write(&path, file.to_string()).unwrap();
     timeout(PATIENCE, displaced.deliver(&client)).await.unwrap().unwrap();
-    assert_journal(&client, &format!("{later}a")).await;
+    let (renumbered, kept) = later.split_at(taken);
+    assert_journal(&client, &format!("{}{kept}a{renumbered}", "x".repeat(taken))).await;
     cluster.stop().await;
 }
 

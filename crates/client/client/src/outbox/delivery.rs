@@ -25,6 +25,8 @@ pub(super) struct Delivery<'a> {
     /// A handle for the outbox's session.
     client: Client,
     nonce_status: NonceStatus,
+    /// The request whose outcome the caller wants, or `None` for a flush.
+    own: Option<EntryId>,
 }
 
 /// The version of a request that is being sent with its nonce.
@@ -50,15 +52,20 @@ struct InFlight<'a> {
 }
 
 impl<'a> Delivery<'a> {
-    pub(super) async fn begin(outbox: &'a Outbox, client: &Client) -> Result<Self, OutboxError> {
+    pub(super) async fn begin(
+        outbox: &'a Outbox,
+        client: &Client,
+        own: Option<EntryId>,
+    ) -> Result<Self, OutboxError> {
         let nonce_status = outbox.nonce_status(client).await?;
         let client = client.open(outbox.signer.clone(), Some(Nonce(nonce_status.next))).await?;
-        Ok(Self { outbox, client, nonce_status })
+        Ok(Self { outbox, client, nonce_status, own })
     }
 
     /// Sends the stored requests up to and including `own`, and returns the outcome of `own`. If
     /// `own` is `None`, sends all stored requests.
-    pub(super) async fn run(&self, own: Option<EntryId>) -> Result<Option<SubmitResult>, OutboxError> {
+    pub(super) async fn run(&self) -> Result<Option<SubmitResult>, OutboxError> {
+        let own = self.own;
         loop {
             let (next, mut waiting) = self.assign_nonces().await?;
             if own.is_some() {
@@ -235,11 +242,12 @@ impl<'a> Delivery<'a> {
 
     /// Sends earlier requests whose callers have stopped waiting, because this request cannot be
     /// executed before them. They stay in the outbox until a later call sees their outcomes.
+    /// The caller's own request can be one of them, if it got its nonce during the wait.
     async fn start_abandoned(&self, before: &WaitingRequest) -> Result<(), OutboxError> {
         for request in self.assign_nonces().await?.1 {
             if request.nonce.is_some()
                 && request.nonce < before.nonce
-                && self.outbox.claim(request.id).is_some()
+                && (Some(request.id) == self.own || self.outbox.claim(request.id).is_some())
             {
                 drop(self.start(&request));
             }

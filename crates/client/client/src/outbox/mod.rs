@@ -217,7 +217,7 @@ impl Outbox {
     /// # Errors
     /// See [`StoredRequest::deliver`].
     pub async fn flush(&self, client: &Client) -> Result<(), OutboxError> {
-        Delivery::begin(self, client).await?.run(None).await.map(drop)
+        Delivery::begin(self, client, None).await?.run().await.map(drop)
     }
 
     /// Asks the replicas for the session's next nonce, unless it is already known. Delivery does
@@ -311,7 +311,7 @@ impl StoredRequest<'_> {
     /// [`StoredRequest::is_waiting`] then returns true, the request will be sent later, so do not
     /// store the operation again.
     pub async fn deliver(&self, client: &Client) -> Result<SubmitResult, OutboxError> {
-        let finished = Delivery::begin(self.outbox, client).await?.run(Some(self.id)).await?;
+        let finished = Delivery::begin(self.outbox, client, Some(self.id)).await?.run().await?;
         finished.ok_or(OutboxError::OutcomeUnknown)
     }
 
