@@ -93,10 +93,10 @@ impl Chat {
 fn print(mut done: CommandOutput, context: &CommandContext, output: Output) -> Result<(), CommandError> {
     let code_owner = done.code_for.take().map(|name| context.for_user(&name));
     let failure = done.failure.take();
-    let shows_stored_code = done.shows_stored_code;
+    let shown_code = done.shown_code;
     done.print(output)?;
-    if shows_stored_code {
-        code_owner.as_ref().unwrap_or(context).confirm_recovery_code_saved()?;
+    if let Some(key) = shown_code {
+        code_owner.as_ref().unwrap_or(context).confirm_recovery_code_saved(key)?;
     }
     failure.map_or(Ok(()), Err)?;
     code_owner.as_ref().map_or(Ok(()), offer_code)

@@ -1,6 +1,7 @@
 //! The output of a command.
 
 use crate::error::CommandError;
+use outvote::PublicKey;
 use outvote_chat::ChatAnswer;
 use outvote_operator::unstable::console::Output;
 use serde_json::Value;
@@ -13,13 +14,13 @@ pub(crate) struct CommandOutput {
     pub(crate) failure: Option<CommandError>,
     /// The user with a new recovery code. They are offered it, unless the output shows it.
     pub(crate) code_for: Option<String>,
-    /// True if the output shows the stored recovery code, whose file is deleted only afterwards.
-    pub(crate) shows_stored_code: bool,
+    /// The key of the recovery code that the output shows. Its file is deleted only afterwards.
+    pub(crate) shown_code: Option<PublicKey>,
 }
 
 impl CommandOutput {
     pub(crate) fn new(value: Value, text: impl Into<String>) -> Self {
-        Self { value, text: text.into(), failure: None, code_for: None, shows_stored_code: false }
+        Self { value, text: text.into(), failure: None, code_for: None, shown_code: None }
     }
 
     /// Creates an output with the cluster's response as its JSON and `text` as its text.

@@ -59,6 +59,17 @@ impl ChatSession {
             .any(|bytes| matches!(ChatOperation::decode(bytes), Ok(ChatOperation::SetDevices { .. })))
     }
 
+    /// A pending list would win, and a new code would overwrite the only copy of that list's code.
+    pub(super) fn require_no_pending_list(&self) -> Result<(), Error> {
+        if self.has_pending_device_list() {
+            return Err(Error::refused(
+                "an earlier change of your devices is still pending, so no new recovery code was created. \
+                 Finish that change with `outvote chat devices code`",
+            ));
+        }
+        Ok(())
+    }
+
     /// Waits until no other process is listing a new code.
     pub(super) async fn lock_codes(&self) -> Result<CodeLock, Error> {
         let path = self.recovery_code_file()?.with_added_extension("lock");
@@ -89,13 +100,7 @@ impl ChatSession {
         old: Option<&RecoveryCode>,
         listing: impl Future<Output = Result<bool, Error>>,
     ) -> Result<(), Error> {
-        // The pending list would win, and `code` would overwrite the only copy of that list's code.
-        if self.has_pending_device_list() {
-            return Err(Error::refused(
-                "an earlier change of your devices is still pending, so no new recovery code was created. \
-                 Finish that change with `outvote chat devices code`",
-            ));
-        }
+        self.require_no_pending_list()?;
         // The keyring has room for one such task, and the earlier code stays if this list fails. A
         // recovery checks this itself, because its device may not be listed yet.
         if old.is_none() {
@@ -172,9 +177,13 @@ impl ChatSession {
         Ok(Some(code))
     }
 
-    /// Deletes the file with the recovery code, after the user has saved the code elsewhere. Once
-    /// the code has the room keys, the backups of a replica here leave out the user's keys.
-    pub fn confirm_recovery_code_saved(&self) -> Result<(), Error> {
+    /// Deletes the file with the recovery code that has this key, after the user has saved the code
+    /// elsewhere. Once it has the room keys, backups of a replica here leave out the user's keys.
+    pub fn confirm_recovery_code_saved(&self, key: PublicKey) -> Result<(), Error> {
+        // Another process may have stored a newer code, which the user has not seen.
+        if self.unsaved_recovery_key()?.is_some_and(|stored| stored != key) {
+            return Ok(());
+        }
         self.delete_recovery_code_file()?;
         if self.unshared_code()?.is_none() {
             files::replace(&self.identity()?.recoverable_marker(), b"")?;

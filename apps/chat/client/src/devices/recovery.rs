@@ -96,6 +96,10 @@ impl<'a> Recovery<'a> {
         label: Option<&str>,
     ) -> Result<ChatSession, Error> {
         let user_session = session.for_user(&devices.report.name);
+        if self.new_code.is_some() {
+            // A new device key has its own outbox, in which an earlier attempt would not show.
+            user_session.require_no_pending_list()?;
+        }
         if self.list_old_key(&user_session, devices).await? {
             return make_default(&user_session, devices).map(|()| user_session);
         }

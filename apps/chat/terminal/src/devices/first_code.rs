@@ -32,7 +32,7 @@ pub(crate) fn offer_code(session: &ChatSession) -> Result<(), CommandError> {
         format_code(&code)
     );
     if is_interactive() && confirm(&question) == Some(true) {
-        return Ok(session.confirm_recovery_code_saved()?);
+        return Ok(session.confirm_recovery_code_saved(code.keys().public_key())?);
     }
     let notice = Notice::RecoveryCodeCreated { file: session.recovery_code_file()? };
     note(&format!("{notice}. Or run `outvote chat devices code`, which shows the code and deletes the file"));

@@ -79,7 +79,7 @@ fn show_pending_code(
     );
     Ok(CommandOutput {
         failure: Some(failure),
-        shows_stored_code: true,
+        shown_code: Some(code.keys().public_key()),
         ..CommandOutput::new(json!({"code": code.to_string()}), text)
     })
 }
@@ -90,9 +90,10 @@ impl Code {
         if context.unsaved_recovery_code()?.is_some()
             && let Some(code) = Box::pin(context.ensure_recovery_code()).await?
         {
-            let value = json!({"code": code.to_string(), "key": code.keys().public_key().to_hex()});
+            let key = code.keys().public_key();
+            let value = json!({"code": code.to_string(), "key": key.to_hex()});
             return Ok(CommandOutput {
-                shows_stored_code: true,
+                shown_code: Some(key),
                 ..CommandOutput::new(value, format_code(&code))
             });
         }
@@ -113,7 +114,7 @@ impl Code {
             text.collect::<Vec<_>>().join("\n"),
         );
         let failure = context.share_room_keys(key).await.err().map(Into::into);
-        Ok(CommandOutput { failure, shows_stored_code: true, ..output })
+        Ok(CommandOutput { failure, shown_code: Some(key), ..output })
     }
 }
 
@@ -143,7 +144,8 @@ impl Recover {
         };
         let failure = recovery.restore_room_keys(&restored).await.err().map(Into::into);
         let output = recovery_output(&own, restored.device_key()?, fresh.as_ref());
-        Ok(CommandOutput { failure, code_for, shows_stored_code: self.new_code, ..output })
+        let shown_code = fresh.as_ref().map(|code| code.keys().public_key());
+        Ok(CommandOutput { failure, code_for, shown_code, ..output })
     }
 }
 

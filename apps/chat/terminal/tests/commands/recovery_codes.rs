@@ -131,6 +131,9 @@ fn a_listed_code_gets_its_room_keys_even_if_its_replacement_fails(stage: &Stage,
         assert!(!is_shared());
         all_reach_each_other(stage, "net");
         let revoked = RecoveryCode::parse(revoked).unwrap();
+        // The user has saved another code than the one in the file.
+        session.confirm_recovery_code_saved(revoked.keys().public_key()).unwrap();
+        assert!(session.unsaved_recovery_code().unwrap().is_some());
         assert!(devices.replace_recovery_code(&session, &revoked).await.unwrap_err().is_rejection());
     });
     assert!(is_shared());
