@@ -97,6 +97,9 @@ fn standalone(mut manifest: Table, root: &Table, git: Option<&str>) -> Table {
             }
         }
     }
+    // The tutorial asks for this. Unoptimised signatures make commands time out on a busy machine.
+    let profile = toml::toml! { [dev.package.curve25519-dalek] opt-level = 3 };
+    manifest.insert("profile".into(), profile.into());
     manifest.insert("workspace".into(), Table::new().into());
     manifest
 }
