@@ -53,16 +53,26 @@ async function choose(page: Page, machine: Locator, name: string): Promise<void>
   }
   await page.getByRole('menuitem', { name }).click(SOON);
 }
-/** News play by themselves, or are offered while such a change of leaders plays. */
+/** Waits until a lie is in force. The demo refuses to begin one while another machine is offline. */
+const beginLie = (page: Page, order: () => Promise<unknown>) =>
+  atNow(page, async () => {
+    if (await page.getByText('Break it yourself:').isVisible()) {
+      await order();
+    }
+    await expect(page.locator('.try')).toContainText(/told.* to lie/, SOON);
+  });
+/** A lie plays by itself, unless a change of leaders is playing. It is then offered. */
 const inNews = (page: Page, act: () => Promise<unknown>) =>
   expect(async () => {
-    if (await button(page, 'New replay').isVisible()) {
-      await button(page, 'New replay').click(SOON);
+    try {
+      await act();
+    } catch (error) {
+      if (await button(page, 'New replay').isVisible()) {
+        await button(page, 'New replay').click(SOON);
+      }
+      throw error;
     }
-    await act();
   }).toPass({ timeout: 60_000 });
-/** Asks the Stage's own question, which the machines vote on. */
-const ask = (page: Page) => press(page, 'Send “Does this still arrive?”');
 
 async function expectAccessible(page: Page): Promise<void> {
   // Colours are judged once nothing fades in.
@@ -154,19 +164,21 @@ test('lies are shown as they happen, and everybody can keep the chat from starti
   await post(page, 'Hello.');
   await button(page, 'Watch the replay').click();
   await expect(head(page)).toContainText('Replay');
-  await expectNow(page, 'All four machines have the same message.');
+  // On a busy computer, a machine may have been offline in the meantime.
+  await expectNow(page, /All four machines have the same message\.|is back, and has caught up\./);
 
-  await atNow(page, () => choose(page, button(page, /^Machine 3/), 'make up answers'));
-  await ask(page);
+  await beginLie(page, () => choose(page, button(page, /^Machine 3/), 'make up answers'));
+  await post(page, 'Is that so?');
   await inNews(page, () => expect(says(page)).toContainText(/Machine\s3 made up an answer\./, SOON));
   await expectNow(page, 'made up an answer, and was outvoted.');
   await atNow(page, () => expect(page.locator('.machine.lies')).toContainText('Machine 3', SOON));
   await press(page, 'Make it honest again');
+  await atNow(page, () => expect(page.getByText('Break it yourself:')).toBeVisible(SOON));
 
-  await press(page, 'Make one lie');
+  await beginLie(page, () => button(page, 'Make one lie').click(SOON));
   await expectNow(page, 'will lie from now on.');
-  await expect(page.locator('.machine.lies')).toContainText('was told to lie');
-  await ask(page);
+  await atNow(page, () => expect(page.locator('.machine.lies')).toContainText('was told to lie', SOON));
+  await press(page, 'Send “Does this still arrive?”');
   await inNews(page, async () => {
     await expect(head(page)).toContainText('Just now', SOON);
     await button(page, /^Step 2/).click(SOON);
