@@ -58,6 +58,8 @@
   let query = $state.raw<(() => Story | undefined) | null>(null);
   /** The notice for a trace file that the user dropped on the Stage. */
   let dropped = $state.raw<Notice | null>(null);
+  /** A made-up answer that plays if its message turns out to be the user's own. */
+  let unclaimed = $state.raw<Story | null>(null);
   let back = $state<number | null>(null);
   let region = $state<HTMLElement>();
   /** The story of each replay that began by itself, and so claims to show the present. */
@@ -154,6 +156,14 @@
     untrack(() => story && player.replay(filmOf(story)));
   });
 
+  // The trace may arrive before the message that it is about.
+  $effect(() => {
+    const story = unclaimed;
+    if (story !== null && facts.latest === story && facts.ownPlaces.includes(story.place)) {
+      untrack(() => announce(story));
+    }
+  });
+
   function outageNotice(): Notice {
     const { ariaLabel = 'Connecting to the machines', advice = '' } = chat.cluster.shown?.outage ?? {};
     return { what: `${ariaLabel}.`, reason: `${advice} You can still watch the scenes below.`.trim(), actions: [] };
@@ -163,7 +173,9 @@
   function announce(story: Story) {
     const reports = reportsOf(chat.cluster);
     const isEarlier = (other: Story) => other !== story && other.kind === 'made' && isCurrent(other, reports);
-    if (story.kind === 'made' && recorder.news.some(isEarlier) && !facts.ownPlaces.includes(story.place)) {
+    const isRepeated = story.kind === 'made' && recorder.news.some(isEarlier) && !facts.ownPlaces.includes(story.place);
+    unclaimed = isRepeated ? story : null;
+    if (isRepeated) {
       return;
     }
     const film = filmOf(story);

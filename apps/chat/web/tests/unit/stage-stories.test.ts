@@ -157,6 +157,17 @@ test('a story is told although one machine’s lines come seconds after the othe
   }
 });
 
+test('a story is told although its oldest line arrives last', () => {
+  const answer = (atUs: number, by: number, id: string) => `1 ${atUs} ${by} ${by} ANSWER s7 ${id.repeat(8)}`;
+  const log = new StoryLog(4);
+  const lines = [answer(850_000, 0, 'a'), answer(1_000_000, 3, 'b'), answer(900_000, 1, 'a')];
+  [...lines, signOfLife(1_450_000), signOfLife(2_000_000)].forEach((line) => log.take(line));
+  assert.deepEqual(
+    log.news.map(({ kind }) => kind),
+    ['made'],
+  );
+});
+
 test('each kind of story is made again from its own record', () => {
   for (const lines of [trace('leader-lies'), trace('leader-dies'), recording('dies'), answers('a', 'a', 'b')]) {
     const [story] = findStories(readTrace(lines), 4);

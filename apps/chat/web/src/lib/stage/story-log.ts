@@ -106,7 +106,7 @@ export class StoryLog {
     this.#events = [...this.#events, ...events].slice(-MAX_EVENTS);
     // Each replica has its own stream, and one stream may lag far behind the others.
     for (const { place } of events.filter(({ word }) => word !== 'OTHER')) {
-      this.#busyUs = Math.max(nowUs, this.#polledUs) + QUIET_US;
+      this.#busyUs = Math.max(this.#busyUs, nowUs + QUIET_US, this.#polledUs + QUIET_US);
       this.#reported.delete(`block ${place}`);
     }
     if (this.#polledUs <= this.#busyUs && Math.abs(nowUs - this.#polledUs) >= POLL_US) {

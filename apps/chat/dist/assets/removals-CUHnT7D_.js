@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-B59-8aQ8.js";

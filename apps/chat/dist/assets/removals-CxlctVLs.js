@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-Ceu_rnhC.js";
