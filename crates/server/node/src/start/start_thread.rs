@@ -5,6 +5,7 @@ use crate::process::NodeError;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
+use tokio::task::spawn_blocking;
 
 /// The stack of a main thread, because the application runs here too.
 const STACK_BYTES: usize = 8 << 20;
@@ -32,6 +33,10 @@ pub(super) async fn on_own_thread<T: Send + 'static>(
         }
     };
     let thread = std::thread::Builder::new().name("start".into()).stack_size(STACK_BYTES);
-    thread.spawn(work).map_err(NodeError::Thread)?;
-    outcome.await.map_err(|_| NodeError::Panicked)?.unwrap_or_else(|panic| resume_unwind(panic))
+    let thread = thread.spawn(work).map_err(NodeError::Thread)?;
+    let started = outcome.await.map_err(|_| NodeError::Panicked)?;
+    // The caller may connect at once. Under Wine, a listener loses its registration if a connection
+    // arrives while the thread that registered it is exiting.
+    drop(spawn_blocking(move || thread.join()).await);
+    started.unwrap_or_else(|panic| resume_unwind(panic))
 }
