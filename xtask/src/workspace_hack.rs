@@ -13,12 +13,16 @@ const EVERYTHING: &[&str] = &["--workspace", "--exclude=workspace-hack", "--excl
 /// The result must not depend on the host, so it always describes CI's platform.
 const PLATFORM: &str = "--target=x86_64-unknown-linux-gnu";
 
-/// A third-party library, with the features that it has in one build.
+/// The only crate of the program that the tools build with another feature: NAT traversal.
+const EXTENDED_BY_TOOLS: &str = "outvote-operator";
+
+/// A library, with the features that it has in one build.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Library {
     name: String,
     version: String,
     features: String,
+    is_ours: bool,
 }
 
 /// Rewrites the manifest.
@@ -51,7 +55,28 @@ pub(crate) fn check(tree: &Tree) -> Result<(), String> {
     Err(format!("{MANIFEST} is out of date for {}; run `cargo xtask workspace-hack`", names.join(", ")))
 }
 
-/// Returns each library that differs, with its section and its features in the whole workspace.
+/// Fails if selecting more packages would build one of the program's own crates again. A feature
+/// that changes no code is enough for that, such as the `default` of a selected package.
+pub(crate) fn check_own_crates(tree: &Tree) -> Result<(), String> {
+    let present = libraries(tree, &["--package=outvote-cli"], "normal,no-proc-macro")?;
+    let wanted = libraries(tree, EVERYTHING, "normal,dev,no-proc-macro")?;
+    let names: Vec<&str> = present
+        .difference(&wanted)
+        .filter(|library| library.is_ours && library.name != EXTENDED_BY_TOOLS)
+        .map(|library| library.name.as_str())
+        .collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "the workspace adds features to {}, which the checks would then compile twice; remove those \
+         features, or enable them in crates/cli/Cargo.toml",
+        names.join(", ")
+    ))
+}
+
+/// Returns each third-party library that differs, with its section and its features in the whole
+/// workspace.
 fn differences(tree: &Tree) -> Result<Vec<(&'static str, Library)>, String> {
     let linked = libraries(tree, &[], "normal,no-proc-macro")?;
     let wanted = libraries(tree, EVERYTHING, "normal,dev,no-proc-macro")?;
@@ -65,7 +90,8 @@ fn differences(tree: &Tree) -> Result<Vec<(&'static str, Library)>, String> {
         let is_built = |library: &&Library| {
             present.iter().any(|other| other.name == library.name && other.version == library.version)
         };
-        found.extend(wanted.difference(&present).filter(is_built).map(|library| (section, library.clone())));
+        let differing = wanted.difference(&present).filter(is_built).filter(|library| !library.is_ours);
+        found.extend(differing.map(|library| (section, library.clone())));
     }
     Ok(found)
 }
@@ -76,11 +102,14 @@ fn libraries(tree: &Tree, selection: &[&str], edges: &str) -> Result<BTreeSet<Li
 }
 
 impl Library {
-    /// Returns `None` for macros and our own crates, which have a note after their version.
+    /// Returns `None` for macros. Our own crates have their directory after their version.
     fn parse(line: &str) -> Option<Self> {
         let mut columns = line.split('|');
-        let (name, version) = columns.next()?.split_once(" v").filter(|(_, rest)| !rest.contains(' '))?;
-        Some(Self { name: name.into(), version: version.into(), features: columns.next()?.into() })
+        let package = columns.next().filter(|package| !package.contains("(proc-macro)"))?;
+        let (name, rest) = package.split_once(" v")?;
+        let (version, directory) = rest.split_once(' ').unwrap_or((rest, ""));
+        let features = columns.next()?.into();
+        Some(Self { name: name.into(), version: version.into(), features, is_ours: !directory.is_empty() })
     }
 
     fn to_toml(&self) -> String {

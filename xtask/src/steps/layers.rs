@@ -1,6 +1,6 @@
 //! Checks the dependencies between crates and between directories against the tables in
-//! `xtask/src/layers.rs`, that the chat uses only the library's public names, and that
-//! `crates/support/workspace-hack` is up to date.
+//! `xtask/src/layers.rs`, that the chat uses only the library's public names, and that every
+//! selection of packages gives the program's crates the same features.
 
 use crate::chat_boundary::{CHAT_DIRECTORY, HiddenItems, internal_dependencies};
 use crate::crate_graph::violations;
@@ -17,6 +17,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         Err(error) => Report::one_failed(error),
     };
     report.add(Report::of(workspace_hack::check(tree)));
+    report.add(Report::of(workspace_hack::check_own_crates(tree)));
     let files = tree.files();
     for layered in LAYERED_CRATES {
         report.add(of(layered.directories.len(), directories(tree, &files, layered)));
