@@ -53,7 +53,7 @@ async function choose(page: Page, machine: Locator, name: string): Promise<void>
   }
   await page.getByRole('menuitem', { name }).click(SOON);
 }
-/** Waits until a lie is in force. The demo refuses to begin one while another machine is offline. */
+/** Waits until a lie is in force. The demo refuses a lie while another machine is offline. */
 const beginLie = (page: Page, order: () => Promise<unknown>) =>
   atNow(page, async () => {
     if (await page.getByText('Break it yourself:').isVisible()) {
