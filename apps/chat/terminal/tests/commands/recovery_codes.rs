@@ -62,6 +62,7 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
     }
     a_bot_gets_a_working_code(&stage, link);
     a_user_without_a_code_is_asked_once(&stage, link);
+    two_programs_create_one_code_between_them(&stage, link);
 
     fs::remove_dir_all(stage.path("phone")).unwrap();
     let taken = stage.run(&["join", link, "--as", "ben", "--home", "new-phone"]);
@@ -127,9 +128,16 @@ fn a_listed_code_gets_its_room_keys_even_if_its_replacement_fails(stage: &Stage,
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         let session = ChatSession::new(HomeDir::new(stage.path("laptop")).dir(), None, Arc::new(Silent));
         let mut devices = DeviceState::of(&session).await.unwrap();
-        devices.replace_recovery_code(&session, &RecoveryCode::generate()).await.unwrap();
+        let code = RecoveryCode::generate();
+        devices.replace_recovery_code(&session, &code).await.unwrap();
         assert!(!is_shared());
         all_reach_each_other(stage, "net");
+        // A recovery must not replace the unfinished code either.
+        let next = RecoveryCode::generate();
+        let recovery = Recovery::new(&code, Some(&next), false);
+        let refused = recovery.add_this_device(&session, &mut devices, None).await.err().unwrap();
+        assert!(refused.to_string().contains("already has a new recovery code"), "{refused}");
+        assert_eq!(session.unsaved_recovery_key().unwrap(), Some(code.keys().public_key()));
         let revoked = RecoveryCode::parse(revoked).unwrap();
         // The user has saved another code than the one in the file.
         session.confirm_recovery_code_saved(revoked.keys().public_key()).unwrap();
@@ -191,11 +199,27 @@ fn a_bot_gets_a_working_code(stage: &Stage, link: &str) {
     recover(stage, "new-bot", &code);
 }
 
+/// Creates a user who has no recovery code, in a directory with the user's name.
+fn join_without_code(stage: &Stage, link: &str, name: &str) {
+    chat(stage, (name, name), &["join", link]);
+    let shown = stage.json(&["chat", "devices", "code", "--home", name]);
+    chat(stage, (name, name), &["devices", "remove", shown["key"].as_str().unwrap(), "--yes"]);
+}
+
+fn two_programs_create_one_code_between_them(stage: &Stage, link: &str) {
+    join_without_code(stage, link, "eve");
+    all_reach_each_other(stage, "net");
+    let ensure_code = async || {
+        let session = ChatSession::new(HomeDir::new(stage.path("eve")).dir(), None, Arc::new(Silent));
+        Box::pin(session.ensure_recovery_code()).await.unwrap().unwrap().to_string()
+    };
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let (first, second) = runtime.block_on(async { tokio::join!(ensure_code(), ensure_code()) });
+    assert_eq!(first, second);
+}
+
 fn a_user_without_a_code_is_asked_once(stage: &Stage, link: &str) {
-    let dee = ("dee", "dee");
-    chat(stage, dee, &["join", link]);
-    let shown = stage.json(&["chat", "devices", "code", "--home", "dee"]);
-    chat(stage, dee, &["devices", "remove", shown["key"].as_str().unwrap(), "--yes"]);
+    join_without_code(stage, link, "dee");
     let rooms = || at_terminal(stage, &["chat", "rooms", "--home", "dee"]);
     let mut first = rooms();
     first.until_shown("Create one now?");
