@@ -91,8 +91,7 @@ impl ResponseRecord {
     }
 
     fn raise(&self, mut file: &File, sequence: Sequence) -> io::Result<()> {
-        // The fixed width makes each record cover the previous one.
-        let record = format!("{} {:020}", self.cluster.to_hex(), sequence.0);
+        let record = record_of(&self.cluster, sequence);
         let mut stored = vec![0; record.len()];
         file.rewind()?;
         let length = file.read(&mut stored)?;
@@ -102,6 +101,21 @@ impl ResponseRecord {
         }
         file.rewind().and_then(|()| file.write_all(record.as_bytes()))
     }
+}
+
+/// The fixed width makes each record cover the previous one. Two clients that write 100 and 99 at
+/// once could otherwise leave 990, a block for which the next client would wait in vain.
+fn record_of(cluster: &Digest, sequence: Sequence) -> String {
+    format!("{} {:020}", cluster.to_hex(), sequence.0)
+}
+
+/// Replaces a record in place, so that another client never finds the file empty.
+fn overwrite(path: &Path, cluster: &Digest, sequence: Sequence) -> io::Result<()> {
+    let record = record_of(cluster, sequence);
+    let mut file = File::options().write(true).create(true).truncate(false).open(path)?;
+    file.write_all(record.as_bytes())?;
+    // A damaged file may be longer than a record.
+    file.set_len(record.len() as u64)
 }
 
 fn recorded(path: &Path, cluster: &Digest) -> Sequence {
@@ -117,7 +131,32 @@ impl ClientDir {
     /// Errors are ignored, because that client then only risks reading slightly older state.
     pub fn note_seen(&self, file: &CommitteeFile, sequence: Sequence) {
         if sequence > load(self, file) {
-            let _ = fs::write(path(self), format!("{} {}", file.committee.cluster_id().to_hex(), sequence.0));
+            let _ = overwrite(&path(self), &file.committee.cluster_id(), sequence);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{overwrite, recorded};
+    use outvote_types::{Digest, Sequence};
+    use std::{fs, thread};
+
+    #[test]
+    fn concurrent_clients_find_only_blocks_that_one_of_them_recorded() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("seen");
+        let cluster = Digest::of(b"cluster");
+        fs::write(&path, "damaged ".repeat(20)).unwrap();
+        let blocks = [Sequence(9), Sequence(19)];
+        overwrite(&path, &cluster, blocks[0]).unwrap();
+        let record_often = |block| {
+            for _ in 0..2_000 {
+                overwrite(&path, &cluster, block).unwrap();
+                let found = recorded(&path, &cluster);
+                assert!(blocks.contains(&found), "{found}");
+            }
+        };
+        thread::scope(|scope| drop(blocks.map(|block| scope.spawn(move || record_often(block)))));
     }
 }
