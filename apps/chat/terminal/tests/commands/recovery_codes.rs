@@ -62,7 +62,7 @@ fn a_lost_phone_and_a_lost_disk_both_end_with_the_same_name_and_rooms() {
     }
     a_bot_gets_a_working_code(&stage, link);
     a_user_without_a_code_is_asked_once(&stage, link);
-    two_programs_create_one_code_between_them(&stage, link);
+    two_programs_create_one_code_between_them(&stage);
 
     fs::remove_dir_all(stage.path("phone")).unwrap();
     let taken = stage.run(&["join", link, "--as", "ben", "--home", "new-phone"]);
@@ -199,30 +199,26 @@ fn a_bot_gets_a_working_code(stage: &Stage, link: &str) {
     recover(stage, "new-bot", &code);
 }
 
-/// Creates a user who has no recovery code, in a directory with the user's name.
-fn join_without_code(stage: &Stage, link: &str, name: &str) {
-    chat(stage, (name, name), &["join", link]);
-    let shown = stage.json(&["chat", "devices", "code", "--home", name]);
-    chat(stage, (name, name), &["devices", "remove", shown["key"].as_str().unwrap(), "--yes"]);
-}
-
-fn two_programs_create_one_code_between_them(stage: &Stage, link: &str) {
-    join_without_code(stage, link, "eve");
-    all_reach_each_other(stage, "net");
-    let ensure_code = async || {
-        let session = ChatSession::new(HomeDir::new(stage.path("eve")).dir(), None, Arc::new(Silent));
-        Box::pin(session.ensure_recovery_code()).await.unwrap().unwrap().to_string()
-    };
-    let runtime = tokio::runtime::Runtime::new().unwrap();
-    let (first, second) = runtime.block_on(async { tokio::join!(ensure_code(), ensure_code()) });
-    assert_eq!(first, second);
-}
-
 fn a_user_without_a_code_is_asked_once(stage: &Stage, link: &str) {
-    join_without_code(stage, link, "dee");
+    let dee = ("dee", "dee");
+    chat(stage, dee, &["join", link]);
+    let shown = stage.json(&["chat", "devices", "code", "--home", "dee"]);
+    chat(stage, dee, &["devices", "remove", shown["key"].as_str().unwrap(), "--yes"]);
     let rooms = || at_terminal(stage, &["chat", "rooms", "--home", "dee"]);
     let mut first = rooms();
     first.until_shown("Create one now?");
     first.type_in("n\n");
     assert_eq!([first.ended(), rooms().ended()], [Some(0); 2]);
+}
+
+/// Dee has no recovery code at this point.
+fn two_programs_create_one_code_between_them(stage: &Stage) {
+    all_reach_each_other(stage, "net");
+    let ensure_code = async || {
+        let session = ChatSession::new(HomeDir::new(stage.path("dee")).dir(), None, Arc::new(Silent));
+        Box::pin(session.ensure_recovery_code()).await.unwrap().unwrap().to_string()
+    };
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let (first, second) = runtime.block_on(async { tokio::join!(ensure_code(), ensure_code()) });
+    assert_eq!(first, second);
 }
