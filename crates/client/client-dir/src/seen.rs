@@ -109,7 +109,7 @@ fn record_of(cluster: &Digest, sequence: Sequence) -> String {
     format!("{} {:020}", cluster.to_hex(), sequence.0)
 }
 
-/// Replaces a record in place, so that another client never finds the file empty.
+/// Replaces a record in place, because another client could read a truncated file.
 fn overwrite(path: &Path, cluster: &Digest, sequence: Sequence) -> io::Result<()> {
     let record = record_of(cluster, sequence);
     let mut file = File::options().write(true).create(true).truncate(false).open(path)?;

@@ -36,7 +36,7 @@ impl CrateCopy {
         let mut cargo = command(&self.source, cargo_path(), arguments);
         // Without capturing, a failed test's story would go to the standard error.
         cargo.env("CARGO_TARGET_DIR", &self.build).env_remove("RUST_TEST_NOCAPTURE");
-        // Cargo turns this off in CI, but each exercise changes only one line.
+        // Cargo turns incremental compilation off in CI, but each exercise changes only one line.
         cargo.env("CARGO_INCREMENTAL", "1");
         cargo
     }
