@@ -164,8 +164,14 @@ test('lies are shown as they happen, and everybody can keep the chat from starti
   await post(page, 'Hello.');
   await button(page, 'Watch the replay').click();
   await expect(head(page)).toContainText('Replay');
-  // On a busy computer, a machine may have been offline in the meantime.
-  await expectNow(page, /All four machines have the same message\.|is back, and has caught up\./);
+  await atNow(page, async () => {
+    // On a busy computer a machine may have been offline. That notice stays until the Stage closes.
+    if (await notice(page).filter({ hasText: 'is back' }).isVisible()) {
+      await button(page, 'Close the Stage').click();
+      await openStage(page);
+    }
+    await expect(notice(page)).toContainText('All four machines have the same message.', SOON);
+  });
 
   await beginLie(page, () => choose(page, button(page, /^Machine 3/), 'make up answers'));
   await post(page, 'Is that so?');
