@@ -20,7 +20,8 @@ function filmOf(lines: string | TraceEvent[], members = 4): Film {
 
 const says = ({ steps }: Film) => steps.map(({ what }) => what);
 const signOfLife = (atUs: number) => `1 ${atUs} 1 2 HEARTBEAT v1 proposed 1 committed 1`;
-const answers = (...ids: string[]) => ids.map((id, by) => `1 ${100 + by} ${by} ${by} ANSWER s7 ${id.repeat(8)}`).join('\n');
+const answer = (atUs: number, by: number, id: string) => `1 ${atUs} ${by} ${by} ANSWER s7 ${id.repeat(8)}`;
+const answers = (...ids: string[]) => ids.map((id, by) => answer(100 + by, by, id)).join('\n');
 
 test('lines are read as the simulator and the replicas write them', () => {
   const { atUs, from, to, word, place, id } = readLine('41 10002383 2 0 COMMIT v0 s1 d08a1a8c by 2') ?? {};
@@ -157,8 +158,7 @@ test('a story is told although one machine’s lines come seconds after the othe
   }
 });
 
-test('a story is told although its oldest line arrives last', () => {
-  const answer = (atUs: number, by: number, id: string) => `1 ${atUs} ${by} ${by} ANSWER s7 ${id.repeat(8)}`;
+test('a false answer is detected when the trace lines arrive out of order', () => {
   const log = new StoryLog(4);
   const lines = [answer(850_000, 0, 'a'), answer(1_000_000, 3, 'b'), answer(900_000, 1, 'a')];
   [...lines, signOfLife(1_450_000), signOfLife(2_000_000)].forEach((line) => log.take(line));
