@@ -8,7 +8,7 @@
 name: outvote
 
 x-container: &container
-  image: localhost/outvote:0.2.0
+  image: localhost/outvote:0.3.0
   pull_policy: never
   read_only: true
   cap_drop: [ALL]

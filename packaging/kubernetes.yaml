@@ -88,7 +88,7 @@ spec:
             - {name: data, mountPath: /data}
       containers:
         - name: outvote
-          image: localhost/outvote:0.2.0
+          image: localhost/outvote:0.3.0
           env:
             - {name: OUTVOTE_NETWORK__HTTP, value: "0.0.0.0:4000"}
           ports:

@@ -7,8 +7,8 @@ use crate::tiers;
 use crate::tree::Tree;
 use std::io;
 
-/// The last release, which has another wire version.
-const RELEASE: &str = "bbc8af1b";
+/// The last release. `rolling_upgrade.rs` has its wire version and its rules version.
+const RELEASE: &str = "a24fd630";
 
 /// Builds the release below the target directory if necessary, and returns true if the test passes.
 pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
