@@ -7,7 +7,8 @@ use crate::tiers;
 use crate::tree::Tree;
 use std::io;
 
-/// The last release. `rolling_upgrade.rs` has its wire version and its rules version.
+/// The last release. When this changes, also update its wire version and its rules version in
+/// `crates/cli/tests/commands/rolling_upgrade.rs`.
 const RELEASE: &str = "a24fd630";
 
 /// Builds the release below the target directory if necessary, and returns true if the test passes.

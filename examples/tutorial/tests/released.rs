@@ -102,7 +102,7 @@ async fn answer_as_ben(directory: &Path, cluster: &str, stored: &[&str]) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow"]
 async fn the_conversation_of_each_released_tutorial_continues() {
-    for release in ["6005dc19", "79c5a023", "bbc8af1b"] {
+    for release in ["6005dc19", "79c5a023", "bbc8af1b", "a24fd630"] {
         let archive = format!("{release}/typed.tgz");
         continue_conversation(&archive, "typed/net", TYPED_PORT, &["typed and stored"]).await;
     }

@@ -52,6 +52,11 @@ fn seventh_release() -> PathBuf {
     Path::new(RELEASED).join("bbc8af1b")
 }
 
+/// The first release whose demo has encrypted rooms by default, and whose requests are salted.
+fn eighth_release() -> PathBuf {
+    Path::new(RELEASED).join("a24fd630")
+}
+
 /// The folders of the releases that have this file.
 pub(crate) fn releases_with(file: &str) -> Vec<PathBuf> {
     let found: Vec<PathBuf> = releases().into_iter().filter(|release| release.join(file).exists()).collect();
@@ -74,6 +79,14 @@ pub(crate) fn unpacked(release: &Path, name: &str) -> Stage {
     // The archive of a browser's profile has its replicas in the folder `first`.
     let folder = [name, "first"].map(|name| stage.path(name)).into_iter().find(|path| path.exists());
     fs::rename(folder.unwrap(), stage.path("demo")).unwrap();
+    // Since 0.2, saving a snapshot leaves a marker that keeps a script from starting the demo, and
+    // the error says to delete it. The empty markers of earlier releases must not stop a demo.
+    for entry in fs::read_dir(stage.path("demo")).unwrap() {
+        let marker = entry.unwrap().path().join(".outvote-saved");
+        if fs::metadata(&marker).is_ok_and(|marker| marker.len() > 0) {
+            fs::remove_file(marker).unwrap();
+        }
+    }
     stage
 }
 
@@ -118,11 +131,18 @@ fn is_as_before(demo: &Demo, release: &Path, words: &str, expected: &str) {
     until(expected, PATIENCE, || holds(&demo.json(&arguments), &before).then_some(()));
 }
 
+fn is_encrypted(release: &Path, room: &str) -> bool {
+    let rooms = read(release.join("expected/rooms.json"));
+    rooms["rooms"].as_array().unwrap().iter().any(|one| one["room"] == room && one["sealed"] == true)
+}
+
 fn rooms_are_as_before(demo: &Demo, release: &Path) {
     is_as_before(demo, release, "rooms --as ada", "rooms.json");
     is_as_before(demo, release, "history lobby --limit 1000", "lobby.json");
     is_as_before(demo, release, "history circle --as ben --limit 1000", "circle.json");
-    is_as_before(demo, release, "history ubuntu --limit 1000", "ubuntu.json");
+    // Only Ada, who has imported this room, can read it if it is encrypted.
+    let reader = if is_encrypted(release, "ubuntu") { " --as ada" } else { "" };
+    is_as_before(demo, release, &format!("history ubuntu --limit 1000{reader}"), "ubuntu.json");
     if release.join("expected/direct.json").exists() {
         is_as_before(demo, release, "history @ben --as ada", "direct.json");
         is_as_before(demo, release, "members circle --as ben", "members.json");
@@ -219,7 +239,7 @@ fn a_released_link_admits_a_user_to_an_encrypted_room() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("a_released_link_admits_a_user_to_an_encrypted_room", "libfaketime");
     };
-    for release in [fifth_release(), sixth_release(), seventh_release()] {
+    for release in [fifth_release(), sixth_release(), seventh_release(), eighth_release()] {
         let circle = read(release.join("expected/circle.json"));
         let mut stage = unpacked(&release, "demo");
         set_clock_back(&mut stage, &library, circle["messages"][0]["time_us"].as_i64().unwrap());

@@ -50,7 +50,7 @@ impl Application for Watched {
 /// Each released cluster with its last block and state root, as a released
 /// `outvote snapshot save` prints them. The root covers the chat's rows and each session's last
 /// response.
-const STATES: [(&str, &str, u64, &str); 18] = [
+const STATES: [(&str, &str, u64, &str); 21] = [
     ("c9325465", "demo", 17, "edf0b652674f5dc9a60df0eed0cdea8d82509f87d05b9c721c2b46b12924052e"),
     ("23a3914d", "demo", 36, "03c3a92aa7e4bfd835ff7d15529c90edd686f03a6b43b1699977ee244f99d2c5"),
     ("23a3914d", "federated", 8, "c15746ac4e0372a0eb3487479bb6f73fdbd6902e7829d19dbba03ec3937839ed"),
@@ -69,6 +69,9 @@ const STATES: [(&str, &str, u64, &str); 18] = [
     ("bbc8af1b", "polls", 42, "e4cd0fda3c89c3b78e616d45b963a21164f8209791f4f9eba43775e0a9702fcd"),
     ("bbc8af1b", "old-rules", 29, "cd61d0d7bd9be46c9ee3d6c4540d570cf1867a490fa6d24de743bdb50ed3b2b1"),
     ("bbc8af1b", "browser-polls", 30, "54cd525e4adcfaf75cd4e0b82c19b19a8182c5b823597983b142fd2445c76db8"),
+    ("a24fd630", "demo", 40, "9fe3b68f35f0e1d4a95f14b6844631b5e4e4b5aed2d5e2cbe48fce0411c084b6"),
+    ("a24fd630", "federated", 4, "584e9e032e5a220534c9a5f9dc593c09b75203f44fb7687f6b626fe54524c799"),
+    ("a24fd630", "browser", 31, "0f2120478633bacc225051d31081459aa7068b0be2938d12498f351d7017d1a8"),
 ];
 
 /// Without its state a replica executes its whole log: the last block, the root, and the

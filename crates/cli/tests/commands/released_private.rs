@@ -11,6 +11,7 @@ use outvote_testkit::{PATIENCE, cannot_be_done_here, until};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;
+use std::thread;
 
 const LARGE_DIGEST: &str = "expected/large.sha256";
 
@@ -126,12 +127,17 @@ fn a_released_backup_verifies_and_unpacks_to_its_last_block() {
 #[ignore = "slow"]
 fn a_released_backup_restores_a_replica_with_the_encrypted_room_and_its_files() {
     let test = "a_released_backup_restores_a_replica_with_the_encrypted_room_and_its_files";
-    for release in releases_with("backup.tgz") {
-        match Network::create(&["ada"], &[]) {
-            Ok(mut network) => restores(network.host("ada"), &release),
-            Err(needs) => return cannot_be_done_here(test, &needs),
+    // A restored replica waits about ten seconds for its vote, so the releases wait side by side.
+    thread::scope(|threads| {
+        for release in releases_with("backup.tgz") {
+            let mut network = match Network::create(&["ada"], &[]) {
+                Ok(network) => network,
+                Err(needs) => return cannot_be_done_here(test, &needs),
+            };
+            let named = thread::Builder::new().name(release.file_name().unwrap().display().to_string());
+            named.spawn_scoped(threads, move || restores(network.host("ada"), &release)).unwrap();
         }
-    }
+    });
 }
 
 fn restores(host: &mut Host, release: &Path) {

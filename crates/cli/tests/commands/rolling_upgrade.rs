@@ -4,7 +4,9 @@
 
 use crate::PROGRAM;
 use crate::door::get;
+use outvote_chat::NEWEST_RULES;
 use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, until, until_is};
+use outvote_transport::WIRE_VERSION;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
@@ -14,6 +16,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+/// The wire version of the last release, which `xtask/src/upgrade.rs` names.
+const RELEASED_WIRE_VERSION: u8 = 4;
+/// The newest rules version of that release's chat.
+const RELEASED_RULES: u16 = 11;
+/// Whether today's programs and the released ones refuse each other.
+const HAS_NEW_WIRE_VERSION: bool = WIRE_VERSION != RELEASED_WIRE_VERSION;
 /// The number of messages that a writer must add in every phase that has a quorum for it.
 const MESSAGES_PER_PHASE: usize = 5;
 /// The exit code of `chat send` for a message that is stored, but not confirmed yet.
@@ -62,6 +70,11 @@ impl Writer {
         until(&format!("{} gets code {code}", self.name), PATIENCE, || {
             (self.count(code) >= goal).then_some(())
         });
+    }
+
+    /// Waits for several confirmed messages, or for a stored one if this user cannot write now.
+    fn wait_for_progress(&self, can_write: bool) {
+        if can_write { self.wait_for(0, MESSAGES_PER_PHASE) } else { self.wait_for(STORED, 1) }
     }
 
     /// Checks that the room has every confirmed or stored message once, and in order.
@@ -124,7 +137,7 @@ impl Cluster {
     fn assert_status_names(&self, older: &[usize]) {
         let mut older = older.to_vec();
         older.sort_unstable();
-        let expected = (!older.is_empty()).then(|| {
+        let expected = (HAS_NEW_WIRE_VERSION && !older.is_empty()).then(|| {
             json!({
                 "older": older, "newer": [], "replicas": older,
                 "pauses_writes": older.len() == 2, "needed": older.len() - 1,
@@ -144,8 +157,8 @@ fn upgrade_with_seed(released: &Path, seed: u64) {
     order.shuffle(random);
     println!("seed {seed}: upgrading in the order {order:?}");
     let mut cluster = Cluster::create(released);
-    // The release hashes batches with version 1 (M12) until all four replicas have met. Of three
-    // seeds, one has switched, one never does, and one is interrupted around the switch.
+    // Of three seeds, one runs the first replica to upgrade from the beginning, one never runs it
+    // with the release, and one starts it just before its upgrade.
     order[usize::from(!seed.is_multiple_of(3))..].iter().for_each(|id| cluster.restart(*id));
     let (ada, mut adas) = Writer::register("ada", released, &cluster.operator);
     let (bob, mut bobs) = Writer::register("bob", released, &cluster.operator);
@@ -163,16 +176,13 @@ fn upgrade_with_seed(released: &Path, seed: u64) {
             cluster.upgrade(id, random.random());
             cluster.restart(random.random_range(0..4));
             cluster.assert_status_names(&order[count..]);
-            match count {
-                1 => ada.wait_for(0, MESSAGES_PER_PHASE),
-                // Bob's client writes only under the newest chat rules, which need all replicas.
-                2 | 3 => [&ada, &bob].into_iter().for_each(|writer| writer.wait_for(STORED, 1)),
-                _ => bob.wait_for(0, MESSAGES_PER_PHASE),
-            }
+            ada.wait_for_progress(!HAS_NEW_WIRE_VERSION || count == 1);
+            let has_quorum = !HAS_NEW_WIRE_VERSION || count >= 3;
+            // Bob's client writes only under the newest chat rules, and new ones need all replicas.
+            bob.wait_for_progress(has_quorum && (NEWEST_RULES == RELEASED_RULES || count == 4));
             assert_eq!(cluster.probe(id, "/livez"), 200);
-            until_is(&if count < 3 { 503u16 } else { 200 }, || cluster.probe(id, "/readyz"));
+            until_is(&if has_quorum { 200 } else { 503u16 }, || cluster.probe(id, "/readyz"));
         }
-        ada.wait_for(STORED, 1);
         ada.is_upgraded.store(true, Ordering::SeqCst);
         ada.wait_for(0, MESSAGES_PER_PHASE);
     });

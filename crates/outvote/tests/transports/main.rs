@@ -13,3 +13,4 @@ mod faults;
 mod friends;
 mod in_memory;
 mod moving;
+mod released;

@@ -1,4 +1,4 @@
-//! Checks that rules versions 4 to 10 never change. The random operations of `released.rs` rarely
+//! Checks that rules versions 4 to 11 never change. The random operations of `released.rs` rarely
 //! get far with a feature that takes several steps, so this test mixes them with operations that
 //! build on earlier results. Every version also gets the operations of later versions, which it
 //! must keep rejecting.
@@ -23,9 +23,9 @@ use outvote_sdk::unstable::statements::Members;
 use outvote_sdk::{Answer, Digest, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The results of bbc8af1b for the same random draws, by rules version. A release adds a line and
-/// changes none.
-const RELEASED: [(u16, &str); 7] = [
+/// The results of bbc8af1b, and for version 11 of a24fd630, for the same random draws. A release
+/// adds a line and changes none.
+const RELEASED: [(u16, &str); 8] = [
     (4, "893ff57c99b373c2659b0b5241b3597108989675e33a75d222d28d4a1fb78b3d"),
     (5, "48c4478ce50ece43e8e3880f9811c770f544b7dbbcc8125a931bfc0406bb4264"),
     (6, "9ac9df39552048a0792883f73e45b4abfed0832a1ebbeb0f1ad3dc5decd80241"),
@@ -33,6 +33,7 @@ const RELEASED: [(u16, &str); 7] = [
     (8, "2d0fdf96c7105e64a1f8ca6c1904d0535eb622d9598e7b32a9e16ef6a74e1ae9"),
     (9, "29d3cd954e8aca9f02662c357f031dc5ea324fa6231808cf975371c48d6e6ae7"),
     (10, "c58582c601cde5476cd62aa36f4667148a0494e4c167feefb7baa485051cca2b"),
+    (11, "ad31a1f1a622d66336c2bc305da6277332b783b9bebfe598f456d2f4688ad43a"),
 ];
 /// The variant numbers of operations that must succeed under each version from this one on, and
 /// under no earlier one. They show that the draws reach each version's features.
@@ -44,7 +45,7 @@ const FIRST_ACCEPTED: [(u16, &[u8]); 5] = [
     (10, &[227, 228]),
 ];
 /// The rules version under which each chat gets its first users.
-const FIRST_VERSIONS: [u16; 5] = [3, 4, 5, 7, 9];
+const FIRST_VERSIONS: [u16; 6] = [3, 4, 5, 7, 9, 11];
 const STEPS: usize = 250;
 const ENCRYPTED: &str = "den";
 
@@ -520,12 +521,12 @@ impl Scenario {
 // G3
 #[test]
 #[ignore = "slow"]
-fn released_rules_4_to_10_produce_unchanged_results_and_state() {
+fn released_rules_4_to_11_produce_unchanged_results_and_state() {
     let mut results = BTreeMap::<u16, Vec<u8>>::new();
     let mut accepted = BTreeMap::<u16, BTreeSet<u8>>::new();
     for first in FIRST_VERSIONS {
         let mut scenario = Scenario::new(first);
-        for version in first..=10 {
+        for version in first..=11 {
             if version > first {
                 let approvals = (0..4).map(|id| approval_of(version, id, WallTime(0))).collect();
                 let upgraded =

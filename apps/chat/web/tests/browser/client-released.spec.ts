@@ -23,7 +23,7 @@ function openProfile(cluster: ApplicationCluster) {
   return chromium.launchPersistentContext(cluster.path('profile'), { ...options, args });
 }
 
-for (const commit of ['6005dc19', '79c5a023', 'bbc8af1b']) {
+for (const commit of ['6005dc19', '79c5a023', 'bbc8af1b', 'a24fd630']) {
   test.describe(`release ${commit}`, () => {
     let cluster: ApplicationCluster;
     test.beforeEach(async () => void (cluster = await ApplicationCluster.openReleased(commit)));

@@ -43,7 +43,7 @@ async function history(cluster: PrivateCluster, room: string): Promise<Message[]
   return (JSON.parse(printed) as { messages: Message[] }).messages.map(({ author, text }) => ({ author, text }));
 }
 
-for (const commit of ['6005dc19', '79c5a023']) {
+for (const commit of ['6005dc19', '79c5a023', 'a24fd630']) {
   test.describe(`release ${commit}`, () => {
     test.use({ archive: join(releasedFolder(commit), 'browser.tar.xz') });
 
