@@ -62,6 +62,7 @@ mod released_private;
 mod released_tutorial;
 mod released_unconfirmed;
 mod remedies;
+mod restored_queues;
 mod restoring;
 mod rolling_upgrade;
 mod second_successors;

@@ -48,6 +48,9 @@ impl Identity {
     /// Returns the path of this identity's data file with the extension `extension`. The name
     /// depends on the cluster, so that a new cluster in the same directory ignores the old one's
     /// data.
+    ///
+    /// Give a queue of requests the extension `unsent` or `uploads`. A replica's backups leave out
+    /// those files and the [outbox](Self::OUTBOX), so that a restore sends nothing a second time.
     pub fn data_file(&self, cluster: &Digest, extension: &str) -> PathBuf {
         let session = Digest::of_parts(&[&cluster.0, &self.keys.public_key().0]).to_hex();
         self.file.with_extension(format!("{}.{extension}", &session[..16]))

@@ -158,7 +158,7 @@ files! {
 
     /// The keys of this machine's command-line users, and their application's files.
     ClientFolder = "client", Copied, Returned, Kept, PerFile, NoHistory;
-    /// The users' keys, with their queues.
+    /// The users' keys and data files. Backups and restores leave out the queues among them.
     ClientIdentities = "client/identities", Copied, Returned, Kept, StopsFeature, NoHistory;
     /// The latest committee that a client has learnt.
     ClientCommittee = "client/committee.toml", Copied, Returned, Kept, StopsFeature, NoHistory;

@@ -13,7 +13,8 @@ pub(crate) const DEVICES: &str = "devices";
 pub(crate) const DRAFTS: &str = "drafts";
 /// The extension of the file of keys for encrypted rooms.
 pub(crate) const KEYRING: &str = "keyring";
-/// The extension of the directory of operations that wait to be encrypted and sent.
+/// The extension of the directory of operations that wait to be encrypted and sent. A replica's
+/// backups recognise a queue by this extension or by the next one, and leave it out.
 pub const UNSENT: &str = "unsent";
 /// The extension of the directory of unfinished file uploads.
 pub(crate) const UPLOADS: &str = "uploads";

@@ -25,8 +25,8 @@ pub enum OutboxError {
     },
     /// The file cannot be parsed as an outbox.
     #[error(
-        "{} is damaged: {why}. This file holds requests that have not been confirmed yet. Restore it from \
-         a backup, or delete it and check which requests are missing",
+        "{} is damaged: {why}. This file holds requests that have not been confirmed yet. Delete it, and \
+         check which requests are missing",
         path.display()
     )]
     Damaged {

@@ -51,6 +51,11 @@ pub(in crate::commands) fn install_latest_committee(home: &NodeDir) {
 /// Says how this machine's users get their accounts back. `home` has the backup's settings.
 pub(in crate::commands) fn advise_users(hooks: &dyn Hooks, home: &NodeDir) {
     hooks.restore_advice(home.root()).as_deref().into_iter().for_each(note);
+    if home.root().join(ReplicaFile::ClientIdentities).is_dir() {
+        note(
+            "A user's requests that were still pending are not restored. Repeat any that never took effect.",
+        );
+    }
 }
 
 /// Adds the backup's blobs and its users' keys to a directory that has its own replica keys.
@@ -60,7 +65,8 @@ pub(in crate::commands) fn copy_files(backup: &backup::Backup, home: &NodeDir) -
 }
 
 /// Adds the users' keys and files to a replica directory. Each entry of `client/` is taken as a
-/// whole or not at all, so that the files of two users with the same name are never mixed.
+/// whole or not at all, so that the files of two users with the same name are never mixed. `from`
+/// must be a staged backup, because staging has dropped the users' queues.
 fn copy_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
     let [from, to] = [from, to].map(|home| home.root().join(ReplicaFile::ClientFolder));
     if !from.is_dir() {

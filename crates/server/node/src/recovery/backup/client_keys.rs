@@ -1,7 +1,7 @@
 //! Chooses the files of `client/` that a backup contains.
 //!
 //! A user's keys open their encrypted conversations, so a backup has them only as long as they are
-//! that user's only way into their account.
+//! that user's only way into their account. It never has a user's queues.
 
 use super::error::{BackupError, cannot};
 use super::{Pace, files};
@@ -9,6 +9,17 @@ use outvote_directory::{RECOVERABLE, ReplicaFile};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+
+/// The extensions of a user's data files whose contents a client sends without being asked again.
+const QUEUES: [&str; 3] = ["outbox", "unsent", "uploads"];
+
+/// Returns true if a path in a replica directory is one of a user's queues, a draft of one, or a
+/// file in one. Its requests may be committed after the copy was made, and may then be undone. A
+/// restored queue would repeat them, and could for example invite a removed member again.
+pub(super) fn is_queue(path: &Path) -> bool {
+    let entry = path.strip_prefix(ReplicaFile::ClientIdentities).ok().and_then(|rest| rest.iter().next());
+    entry.is_some_and(|name| name.to_string_lossy().split('.').skip(1).any(|part| QUEUES.contains(&part)))
+}
 
 /// Copies `client/` without the files of the users who can recover otherwise, and adds the names of
 /// the files to `copied`. It copies nothing if no user is left.

@@ -1,6 +1,7 @@
 //! Writes, copies and hashes files in small steps.
 
 use super::Pace;
+use super::client_keys::is_queue;
 use super::error::{BackupError, cannot};
 use outvote_types::Digest;
 use outvote_util::fs::atomic_file::Draft;
@@ -69,7 +70,7 @@ pub(super) fn create_dir(path: &Path) -> Result<(), BackupError> {
 
 /// Copies the file or directory `name` from one directory to another, and adds the names of the
 /// files to `copied`. A file that does not exist is skipped, because a client may just have
-/// deleted it.
+/// deleted it. Locks and the users' queues are skipped too, in a backup as well as in a restore.
 pub(super) fn copy(
     from: &Path,
     to: &Path,
@@ -80,7 +81,7 @@ pub(super) fn copy(
     let source = from.join(name);
     let target = to.join(name);
     let unreadable = cannot("read", &source);
-    if name.to_string_lossy().ends_with(LOCK_FILE_ENDING) {
+    if name.to_string_lossy().ends_with(LOCK_FILE_ENDING) || is_queue(name) {
         return Ok(());
     }
     if source.is_dir() {

@@ -1,6 +1,7 @@
 //! Verifies a backup offline, and unpacks it.
 
 use super::blobs::{self, Listed};
+use super::client_keys::is_queue;
 use super::error::{BackupError, Cause, cannot};
 use super::history::{BLOCKS, Blocks, Proven, STATE, Unchanged, open_state};
 use super::index::{Index, Summary, generation_name, is_backup};
@@ -94,7 +95,8 @@ fn intact_files(
     damage: &mut Vec<String>,
 ) -> Result<Vec<PathBuf>, BackupError> {
     let mut intact = Vec::new();
-    for entry in &index.files {
+    // The backups of earlier releases have queues, which are never restored.
+    for entry in index.files.iter().filter(|entry| !is_queue(&entry.name)) {
         let path = generation.join(&entry.name);
         match entry.problem(generation, UNPACED)? {
             None => intact.push(entry.name.clone()),
