@@ -12,6 +12,7 @@ pub use launchd::reload_job;
 #[cfg(windows)]
 pub(crate) use task_scheduler::run_task;
 
+use crate::commands::check_settings;
 use crate::common::failure::Failure;
 use crate::common::files::{self, CONFIG_BYTES_MAX};
 use crate::common::program_name;
@@ -220,7 +221,7 @@ impl Service {
         }
         let home = NodeDir::new(&self.home);
         // The service does not inherit this process's environment variables.
-        Settings::load_with(&home.config(), [])?;
+        check_settings(&Settings::load_with(&home.config(), [])?, &home.config())?;
         home.load_committee()?;
         check_https_port(home.root(), self.scope)
     }

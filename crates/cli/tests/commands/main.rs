@@ -16,6 +16,7 @@ mod chat;
 mod clocks;
 mod colours;
 mod completions;
+mod dead_settings;
 mod demo;
 mod disk_faults;
 mod door;

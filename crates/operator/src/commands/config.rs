@@ -5,7 +5,7 @@ use crate::common::files;
 use crate::common::home_dir::HomeDir;
 use crate::common::output::Output;
 use crate::log_filter;
-use crate::overlay::check_section;
+use crate::overlay::{check_available, check_section};
 use clap::{Args, Subcommand};
 use outvote::NodeDir;
 use outvote_node::{Settings, optional_sections};
@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 /// The subcommands of `outvote config`.
 #[derive(Debug, Subcommand)]
 pub enum Config {
-    /// Checks the configuration file, and reports any invalid line and how to fix it.
+    /// Checks the configuration file and the environment variables, and reports any setting that is
+    /// invalid or would have no effect.
     #[command(after_help = "Example: outvote config check --home ./ada")]
     Check(Check),
     /// Shows the value of every setting, after combining environment variables, the file and the
@@ -75,14 +76,24 @@ impl Config {
     }
 }
 
-/// Checks every setting in a file, including those that only the commands interpret.
-pub(super) fn check_file(path: &Path) -> Result<(), Failure> {
-    let settings = Settings::load(path)?;
-    let problem = log_filter::unknown_level(&settings.log).or_else(|| log_filter::parse(&settings.log).err());
-    match problem {
-        Some(problem) => Err(Failure::usage(format!("{}: {problem}", path.display()))),
-        None => check_section(&settings, path),
-    }
+/// Checks every setting in a file and in the environment. `config check`, `doctor` and the commands
+/// that run a replica share this check, so that they agree.
+pub(crate) fn check_file(path: &Path) -> Result<(), Failure> {
+    Settings::check_variable_names()?;
+    check_settings(&Settings::load(path)?, path)
+}
+
+/// Refuses the settings that load, but would have no effect or would prevent a start. They were
+/// read from `path`.
+pub(crate) fn check_settings(settings: &Settings, path: &Path) -> Result<(), Failure> {
+    log_filter::check(&settings.log).and_then(|()| settings.network.check_hosts()).map_err(|problem| {
+        Failure::usage(format!(
+            "{}: {problem}\nCorrect this file, or the variable that overrides it, and run the command again",
+            path.display()
+        ))
+    })?;
+    check_section(settings, path)?;
+    check_available(settings)
 }
 
 /// Returns the configuration file of a replica directory, or those of all replicas in a cluster

@@ -16,6 +16,7 @@ mod start;
 mod status;
 mod testnet;
 
+pub(crate) use config::{check_file, check_settings};
 pub(crate) use start::{BASE_OPEN_FILES, raise_open_files, start_logging};
 
 use crate::common::failure::Failure;

@@ -1,5 +1,6 @@
 //! `outvote start`: one replica in the foreground.
 
+use super::config;
 use crate::cluster_dir::public_keys;
 use crate::common::address::public_demo_warning;
 use crate::common::failure::Failure;
@@ -82,6 +83,7 @@ pub(super) fn run_replica(
     task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let node = https.withdraw_address(hooks.open_node(NodeDir::new(home))?);
+    config::check_file(&NodeDir::new(home).config())?;
     let node = if despite_snapshot { node.despite_snapshot() } else { node };
     let settings = node.config().clone();
     let mut log = settings.log.clone();
@@ -89,9 +91,6 @@ pub(super) fn run_replica(
         log.level = "warn".into();
     }
     let _flushed = start_logging(&log)?;
-    if let Some(problem) = log_filter::unknown_level(&log) {
-        tracing::warn!("{problem}");
-    }
     if let Some(medium) = unsuitable_file_system(&data_dir(home)) {
         tracing::warn!(
             "this replica's data is stored on {medium}. A power failure could erase its persisted \

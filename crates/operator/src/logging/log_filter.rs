@@ -11,11 +11,13 @@ pub(crate) fn parse(log: &LogConfig) -> Result<EnvFilter, String> {
     })
 }
 
-/// Describes a misspelt level, with which the replica still starts.
-pub(crate) fn unknown_level(log: &LogConfig) -> Option<String> {
-    let word = log.unknown_level()?;
-    Some(format!(
-        "log.level contains `{word}`, which is not a level, so the replica logs at the level info. Use \
-         error, warn, info, debug, trace or off. If `{word}` is a module, write `{word}=trace`"
-    ))
+/// Fails if the filter is invalid, or if its level is misspelt and would have no effect.
+pub(crate) fn check(log: &LogConfig) -> Result<(), String> {
+    match log.unknown_level() {
+        Some(word) => Err(format!(
+            "log.level contains `{word}`, which is not a level. Use error, warn, info, debug, trace or off. If \
+             `{word}` is a module, write `{word}=trace`"
+        )),
+        None => parse(log).map(drop),
+    }
 }

@@ -37,6 +37,12 @@ pub(crate) fn check_section(settings: &Settings, path: &Path) -> Result<(), Fail
     settings.overlay.iter().try_for_each(check).map_err(invalid)
 }
 
+/// Fails if the settings turn on NAT traversal, but this program was built without it.
+pub(crate) fn check_available(settings: &Settings) -> Result<(), Failure> {
+    let is_on = |config: &OverlayConfig| *config != OverlayConfig::default() && !only_refuses_relays(config);
+    if settings.overlay.as_ref().is_some_and(is_on) { require() } else { Ok(()) }
+}
+
 /// Reads a replica's settings.
 pub fn load_config(home: &NodeDir) -> Result<OverlayConfig, Failure> {
     Ok(read_config(&home.config())?.unwrap_or_default())

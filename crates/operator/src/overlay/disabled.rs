@@ -1,7 +1,6 @@
 //! The overlay's interface in a program that was built without it.
 
-use super::config::only_refuses_relays;
-use super::{Contact, NOT_AVAILABLE, OverlayConfig, check_section, require};
+use super::{Contact, NOT_AVAILABLE, OverlayConfig, check_available, check_section, require};
 use crate::NatTraversal;
 use crate::common::failure::Failure;
 use outvote::{CommitteeFile, NodeDir, NodeHandle};
@@ -25,13 +24,10 @@ impl Endpoint {
     /// Fails if the replica needs NAT traversal.
     pub async fn start(home: &NodeDir, settings: &Settings) -> Result<Self, Failure> {
         check_section(settings, &home.config())?;
-        let is_configured = settings
-            .overlay
-            .as_ref()
-            .is_some_and(|config| *config != OverlayConfig::default() && !only_refuses_relays(config));
+        check_available(settings)?;
         // Another member's key address must not stop this replica, because a liar may announce one.
         // Each attempt to dial it is logged with an explanation.
-        if is_configured || home.has_key_address() {
+        if home.has_key_address() {
             require()?;
         }
         Ok(Self(()))

@@ -20,8 +20,8 @@ use outvote_types::PublicKey;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-pub(crate) use config::check_section;
 pub use config::{RelayOptions, load_config, save_config};
+pub(crate) use config::{check_available, check_section};
 pub use guest::GuestRoutes;
 pub(crate) use implementation::{Callers, client_overlay, connector_to, replica_overlay};
 pub use implementation::{Endpoint, IS_AVAILABLE, connector_of, contact_of, parse_relay};

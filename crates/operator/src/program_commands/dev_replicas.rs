@@ -1,7 +1,7 @@
 //! Runs the replicas of `dev` in this process, and lets the user stop and restart each of them.
 
 use crate::cluster_dir::ClusterDir;
-use crate::commands::{BASE_OPEN_FILES, raise_open_files, start_logging};
+use crate::commands::{BASE_OPEN_FILES, check_file, raise_open_files, start_logging};
 use crate::common::failure::Failure;
 use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
@@ -33,6 +33,7 @@ pub(super) fn run(
     let homes = ClusterDir::new(directory).numbered_replica_dirs().into_iter();
     let mut replicas: Vec<_> =
         homes.map(|(id, home)| Replica { id, home: NodeDir::new(home), running: None }).collect();
+    replicas.iter().try_for_each(|replica| check_file(&replica.home.config()))?;
     let settings = replicas.first().map(|first| Settings::load(&first.home.config())).transpose()?;
     let mut log = settings.map(|settings| settings.log).unwrap_or_default();
     if log.level == LogConfig::default().level {

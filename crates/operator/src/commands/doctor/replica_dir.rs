@@ -88,7 +88,7 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
         Err(error) => findings.push(Finding::fail(
             format!("{name}: configuration"),
             error.to_string(),
-            "fix that line. `outvote config explain` describes each setting",
+            "correct that setting. `outvote config explain` describes each setting",
         )),
     }
     let is_running = process(&name, path, survey, findings);

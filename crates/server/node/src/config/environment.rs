@@ -1,7 +1,7 @@
 //! Reads settings from environment variables. `OUTVOTE_SECTION__KEY` overrides that key in the
 //! configuration file. An empty variable counts as unset.
 
-use super::keys::explain;
+use super::keys::{all_keys, explain};
 use super::overlay::OverlayConfig;
 use super::settings::Settings;
 use crate::process::{NodeError, registered_sections};
@@ -16,6 +16,37 @@ const HTTPS_HOST: &str = "OUTVOTE_HTTPS__HOST";
 
 fn is_setting(name: &str) -> bool {
     name.strip_prefix(PREFIX).is_some_and(|rest| rest.contains(SEPARATOR))
+}
+
+/// Returns the setting that a variable probably stands for, if its name has another form than
+/// `OUTVOTE_SECTION__KEY`. Scripts use the prefix too, so only a close resemblance counts.
+fn intended_setting(name: &str) -> Option<String> {
+    let letters = |text: &str| text.replace(['_', '-', '.'], "").to_uppercase();
+    let all = letters(name);
+    let given = all.strip_prefix(&letters(PREFIX)).filter(|_| !is_setting(name))?;
+    let candidates = all_keys().into_iter().filter_map(|(section, key)| {
+        let whole = letters(&format!("{section}{key}"));
+        let typos = strsim::osa_distance(given, &whole);
+        let lacks_section = key.contains('_') && given == letters(key);
+        (typos <= 1 || given.starts_with(&whole) || lacks_section).then_some((typos, section, key))
+    });
+    let (_, section, key) = candidates.min()?;
+    Some(format!("{PREFIX}{section}{SEPARATOR}{key}").to_uppercase())
+}
+
+impl Settings {
+    /// Fails if a variable of this process resembles a setting, but has no effect. Loading the
+    /// settings ignores it, so that it prevents no backup.
+    #[doc(hidden)]
+    pub fn check_variable_names() -> Result<(), NodeError> {
+        let given = std::env::vars_os().filter(|(_, value)| !value.is_empty());
+        let names = given.filter_map(|(name, _)| name.into_string().ok());
+        let misspelt = names.filter_map(|name| Some((intended_setting(&name)?, name))).min();
+        misspelt.map_or(Ok(()), |(intended, variable)| {
+            let message = format!("it has no effect: did you mean {intended}? Rename it, or unset it");
+            Err(NodeError::Environment { variable, message })
+        })
+    }
 }
 
 /// Returns this process's environment variables that are Outvote settings.

@@ -183,12 +183,18 @@ pub(crate) fn explain(message: &str) -> String {
     format!("unknown key `{unknown}`: {advice}")
 }
 
-/// Says where `name` belongs, if it is a section or a key of another section.
-fn misplaced(name: &str) -> Option<String> {
+/// Returns the section and the name of each of the replica's and the application's keys.
+pub(super) fn all_keys() -> Vec<(&'static str, &'static str)> {
     let mut all: Vec<(&str, &str)> = KEYS.iter().map(|(section, key, _)| (*section, *key)).collect();
     for (section, keys) in optional_sections() {
         all.extend(keys.iter().map(|(key, _)| (section, *key)));
     }
+    all
+}
+
+/// Says where `name` belongs, if it is a section or a key of another section.
+fn misplaced(name: &str) -> Option<String> {
+    let all = all_keys();
     if let Some((_, key)) = all.iter().find(|(section, _)| *section == name) {
         return Some(format!(
             "it is a section, so write [{name}] on a line of its own, followed by keys such as `{key}`"

@@ -1,8 +1,8 @@
 //! Turns the setting `log.level` into a `tracing` filter.
 //!
 //! `tracing` reads every word that is not a level as the name of a module, and then logs only that
-//! module. A misspelt level would therefore hide even errors. Loading the settings cannot refuse
-//! it, because a replica that starts today must also start after an upgrade.
+//! module. A misspelt level would therefore hide even errors. Loading the settings accepts it, so
+//! that every stored directory and backup opens, but the commands that run a replica refuse it.
 
 use super::sections::LogConfig;
 use tracing::level_filters::LevelFilter;

@@ -60,6 +60,30 @@ pub enum LogFormat {
     Json,
 }
 
+#[cfg(feature = "http")]
+impl Network {
+    /// Checks that each entry of `http_hosts` can match a request. Loading the settings does not,
+    /// so that every stored directory and backup opens.
+    ///
+    /// # Errors
+    /// Returns a message that names the first useless entry and its likely correction.
+    #[doc(hidden)]
+    pub fn check_hosts(&self) -> Result<(), String> {
+        for entry in &self.http_hosts {
+            let is_separator = |sign: char| sign.is_whitespace() || sign == ',';
+            let hosts: Vec<&str> = entry.split(is_separator).filter(|host| !host.is_empty()).collect();
+            let is_host = |host: &str| crate::host_setting::parse(host).is_some();
+            let advice = match hosts[..] {
+                [_] if is_host(entry) => continue,
+                [_, ..] if hosts.iter().all(|host| is_host(host)) => format!("did you mean {hosts:?}?"),
+                _ => "write a host name without wildcards, such as \"app.example.org\", or a URL".into(),
+            };
+            return Err(format!("network.http_hosts has {entry:?}, which is not one host: {advice}"));
+        }
+        Ok(())
+    }
+}
+
 impl Default for Network {
     fn default() -> Self {
         let listen = SocketAddr::from(([127, 0, 0, 1], 4100));
