@@ -72,6 +72,7 @@ mod snapshots;
 mod strangers;
 mod successors;
 mod supervision;
+mod text_input;
 mod tools;
 mod traitor;
 mod usage;

@@ -2,7 +2,8 @@
 
 use outvote_node::{NodeDir, NodeError, Settings};
 use outvote_util::fs::atomic_file;
-use std::fs;
+use outvote_util::fs::text_file::{self, TextFileError};
+use std::io;
 use std::net::SocketAddr;
 
 /// Sets `network.listen` and `network.http` in the directory's settings.
@@ -11,8 +12,13 @@ use std::net::SocketAddr;
 /// Fails if the file cannot be read or written.
 pub fn set_listen_addresses(dir: &NodeDir, listen: SocketAddr, http: SocketAddr) -> Result<(), NodeError> {
     let path = dir.config();
-    let mut text =
-        fs::read_to_string(&path).map_err(|source| NodeError::Read { path: path.clone(), source })?;
+    let mut text = text_file::read_small(&path).map_err(|error| {
+        let source = match error {
+            TextFileError::System(source) => source,
+            defect => io::Error::other(defect),
+        };
+        NodeError::Read { path: path.clone(), source }
+    })?;
     for (key, address) in [("listen", listen), ("http", http)] {
         text = with_network_setting(&text, key, address);
     }

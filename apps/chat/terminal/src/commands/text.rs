@@ -3,6 +3,7 @@
 use crate::error::CommandError;
 use outvote_chat::MAX_TEXT_BYTES;
 use outvote_operator::unstable::console::{END_OF_INPUT, note};
+use outvote_util::fs::text_file;
 use std::io;
 use std::io::{IsTerminal as _, Read as _};
 
@@ -39,14 +40,12 @@ fn from_stdin() -> Result<String, CommandError> {
     if bytes.len() as u64 == INPUT_MAX {
         return Err(too_long(&format!("{INPUT_MAX} or more")));
     }
-    let text = String::from_utf8(bytes).map_err(|error| {
-        let at = error.utf8_error().valid_up_to();
+    let text = text_file::decode(&bytes).map_err(|error| {
         CommandError::usage(format!(
-            "standard input is not valid UTF-8 at byte {at}, so nothing was sent. Convert it first, for example \
-             with `iconv`"
+            "cannot read standard input: {error}, so nothing was sent. Convert it first, for example with `iconv`"
         ))
     })?;
-    let text = text.trim_end_matches(['\r', '\n']);
+    let text = text.trim_end_matches('\n');
     if text.is_empty() {
         return Err(CommandError::usage("standard input was empty, so nothing was sent"));
     }

@@ -4,6 +4,7 @@ use crate::error::CommandError;
 use crate::mix_ups;
 use outvote_chat::devices::RecoveryCode;
 use outvote_operator::unstable::console::{END_OF_INPUT, note};
+use outvote_util::fs::text_file;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, stdin};
 use tokio::task::spawn_blocking;
 
@@ -18,7 +19,16 @@ pub(super) async fn reply() -> String {
         stdin().lock().take(LIMIT_BYTES as u64).read_until(b'\n', &mut line).map(|_| line)
     });
     let line = read.await.ok().and_then(Result::ok).unwrap_or_default();
-    String::from_utf8_lossy(&line).to_lowercase().replace(char::is_whitespace, "")
+    // In UTF-16, the read may have ended between the two bytes of the line feed.
+    decoded(&line)
+        .trim_end_matches(char::REPLACEMENT_CHARACTER)
+        .to_lowercase()
+        .replace(char::is_whitespace, "")
+}
+
+/// Decodes the input so far, which may end inside a character.
+fn decoded(bytes: &[u8]) -> String {
+    text_file::decode_lossy(bytes).0
 }
 
 /// Reads until the input contains a recovery code. Returns `None` if the input ends without one.
@@ -37,12 +47,15 @@ fn read_recovery_code() -> Result<Option<RecoveryCode>, CommandError> {
     while text.len() <= LIMIT_BYTES {
         let chunk = input.fill_buf().map_err(cannot_read)?.to_vec();
         if chunk.is_empty() {
-            let mix_up = mix_ups::explain(mix_ups::RECOVERY_CODE, &String::from_utf8_lossy(&text));
+            let text = text_file::decode(&text).map_err(|error| {
+                cannot_read(format!("{error}. Save the code in the encoding UTF-8, or type it"))
+            })?;
+            let mix_up = mix_ups::explain(mix_ups::RECOVERY_CODE, &text);
             return mix_up.map_or(Ok(None), |message| Err(CommandError::usage(message)));
         }
         input.consume(chunk.len());
         text.extend_from_slice(&chunk);
-        let parse = |bytes: &[u8]| RecoveryCode::parse(&String::from_utf8_lossy(bytes));
+        let parse = |bytes: &[u8]| RecoveryCode::parse(&decoded(bytes));
         // At a terminal a chunk is a line, which may be a second attempt.
         if let Some(code) = parse(&text).or_else(|| is_typed.then(|| parse(&chunk))?) {
             return Ok(Some(code));
@@ -50,7 +63,7 @@ fn read_recovery_code() -> Result<Option<RecoveryCode>, CommandError> {
         // A line as short as a pairing code may be the start of a recovery code.
         if is_typed
             && chunk.len() > 32
-            && let Some(message) = mix_ups::explain(mix_ups::RECOVERY_CODE, &String::from_utf8_lossy(&chunk))
+            && let Some(message) = mix_ups::explain(mix_ups::RECOVERY_CODE, &decoded(&chunk))
         {
             return Err(CommandError::usage(message));
         }

@@ -55,7 +55,7 @@ fn texts_that_look_like_options_come_from_a_pipe_or_span_lines_are_sent_unchange
         Some(history(&demo, "lobby")).filter(|posted| posted[0] == "--help")
     });
 
-    for (input, words) in [(&b"\n"[..], "was empty"), (b"a\xffb", "byte 1"), (&[b'x'; 20_000], "in parts")] {
+    for (input, words) in [(&b"\n"[..], "was empty"), (b"a\xffb", "line 1"), (&[b'x'; 20_000], "in parts")] {
         let refused = piped(&demo, &["chat", "send", "lobby", "-"], input);
         assert!(refused.code == 2 && refused.err.contains(words), "{refused:?}");
     }
