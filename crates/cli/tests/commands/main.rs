@@ -64,6 +64,7 @@ mod released_private;
 mod released_tutorial;
 mod released_unconfirmed;
 mod remedies;
+mod restored_addresses;
 mod restored_queues;
 mod restoring;
 mod rolling_upgrade;

@@ -14,7 +14,7 @@ use super::start::{LogDetail, run_replica};
 use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
-use crate::common::output::Output;
+use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
 use crate::https::HttpsOptions;
 use crate::overlay::RelayOptions;
@@ -42,7 +42,7 @@ pub struct Restore {
     backup: Option<PathBuf>,
     #[command(flatten)]
     home_dir: HomeDir,
-    /// The replica's public address, if it has changed.
+    /// The replica's public address, if it has changed. The replica then also listens there.
     #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
     address: Option<PublicAddress>,
     /// Skips the confirmation prompt. This never starts a successor.
@@ -148,6 +148,12 @@ impl Restore {
         self.https.save(home)?;
         let mut is_member = true;
         run_replica(home.root(), hooks, &self.https, LogDetail::ProblemsOnly, false, async |replica| {
+            if self.address.is_some() {
+                note(&format!(
+                    "This replica listens on {} (the setting network.listen).",
+                    replica.network.listen
+                ));
+            }
             is_member = progress::follow(hooks, replica, self.backup.is_some(), output).await?;
             Ok(())
         })?;

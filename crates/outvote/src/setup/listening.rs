@@ -4,7 +4,7 @@ use outvote_node::{NodeDir, NodeError, Settings};
 use outvote_util::fs::atomic_file;
 use outvote_util::fs::text_file::{self, TextFileError};
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 /// Sets `network.listen` and `network.http` in the directory's settings.
 ///
@@ -27,13 +27,40 @@ pub fn set_listen_addresses(dir: &NodeDir, listen: SocketAddr, http: SocketAddr)
     atomic_file::replace(&path, text.as_bytes(), 0o644).map_err(|source| NodeError::Write { path, source })
 }
 
-/// Makes a replica listen on the port of its `new` public address, unless the `old` one had the
-/// same port. A router may forward that port to another, which then stays.
-pub(super) fn follow_port(dir: &NodeDir, old: &str, new: &str) -> Result<(), NodeError> {
-    let port_of = |address: &str| address.rsplit_once(':')?.1.parse::<u16>().ok();
-    let Some(port) = port_of(new).filter(|port| port_of(old) != Some(*port)) else { return Ok(()) };
+/// Makes a replica whose public address changes from `old` to `new` listen at the new one.
+pub(super) fn follow_address(dir: &NodeDir, old: &str, new: &str) -> Result<(), NodeError> {
     let network = Settings::load_with(&dir.config(), [])?.network;
-    set_listen_addresses(dir, SocketAddr::new(network.listen.ip(), port), network.http)
+    let mut listen = network.listen;
+    let (old_host, old_port) = old.rsplit_once(':').unwrap_or_default();
+    let (new_host, new_port) = new.rsplit_once(':').unwrap_or_default();
+    // A router may forward an unchanged port to another, which then stays.
+    if let Some(port) = new_port.parse().ok().filter(|_| new_port != old_port) {
+        listen.set_port(port);
+    }
+    if !new_host.eq_ignore_ascii_case(old_host) {
+        listen.set_ip(interface_after_move(listen.ip(), ip_of(old_host), ip_of(new_host)));
+    }
+    if listen == network.listen { Ok(()) } else { set_listen_addresses(dir, listen, network.http) }
+}
+
+/// Returns `None` for a host name, which may resolve to IPv4 or IPv6.
+fn ip_of(host: &str) -> Option<IpAddr> {
+    let is_local = host.eq_ignore_ascii_case("localhost");
+    if is_local { Some(Ipv4Addr::LOCALHOST.into()) } else { host.trim_matches(['[', ']']).parse().ok() }
+}
+
+/// Chooses the IP address to listen on. Any single interface but loopback belonged to the old host,
+/// and a machine behind NAT does not own its public address, so all interfaces take its place.
+fn interface_after_move(current: IpAddr, old: Option<IpAddr>, new: Option<IpAddr>) -> IpAddr {
+    let covers_new = current.is_unspecified() && (current.is_ipv6() || new.is_some_and(|ip| ip.is_ipv4()));
+    let is_behind_tunnel = current.is_loopback() && !old.is_some_and(|ip| ip.is_loopback());
+    match new {
+        _ if covers_new => current,
+        Some(ip) if ip.is_loopback() => ip,
+        _ if is_behind_tunnel => current,
+        Some(IpAddr::V4(_)) => Ipv4Addr::UNSPECIFIED.into(),
+        Some(IpAddr::V6(_)) | None => Ipv6Addr::UNSPECIFIED.into(),
+    }
 }
 
 /// Replaces or adds one key of the section `[network]`.

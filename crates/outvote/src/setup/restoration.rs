@@ -1,7 +1,7 @@
 //! Finds the facts for `outvote_directory::restore`, and performs the steps of its plan that need
 //! no other replica.
 
-use super::listening::follow_port;
+use super::listening::follow_address;
 use super::restore_source::{OpenedBackup, RestoreSource, consensus_keys, has_only_unused_keys};
 use super::{Restore, SetupError, files};
 use outvote_directory::ReplicaFile;
@@ -143,7 +143,7 @@ impl Restoration {
             }
             Step::NoteAddress => {
                 let (saved, http, name) = dir.saved_address().unwrap_or_default();
-                address.as_deref().map_or(Ok(()), |new| follow_port(dir, &saved, new))?;
+                address.as_deref().map_or(Ok(()), |new| follow_address(dir, &saved, new))?;
                 Ok(dir.note_address(address.as_deref().unwrap_or(&saved), &http, &name)?)
             }
             Step::InstallCommittee | Step::Rejoin | Step::FoundSuccessor | Step::ResumeSuccessor => Ok(()),

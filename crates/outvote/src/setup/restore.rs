@@ -50,8 +50,8 @@ impl Restore {
         Self { backup: Some(backup.into()), ..self }
     }
 
-    /// Sets the replica's TCP address, as `HOST:PORT`, if that has changed. If the port has changed
-    /// too, the replica listens on the new one.
+    /// Sets the replica's TCP address, as `HOST:PORT`, if that has changed. The setting
+    /// `network.listen` is adjusted to the new host and port.
     pub fn address(self, address: impl Into<String>) -> Self {
         Self { address: Some(address.into()), ..self }
     }

@@ -1,6 +1,6 @@
 //! Checks a backup, or a plain copy of `config` and `keys`, and turns it into a replica directory.
 
-use super::listening::follow_port;
+use super::listening::follow_address;
 use super::{Refusal, SetupError, files};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_directory::ReplicaFile;
@@ -142,7 +142,7 @@ impl RestoreSource {
         link_key: Option<KeyPair>,
     ) -> Result<(), SetupError> {
         let (address, http, name) = self.address()?;
-        moved.map_or(Ok(()), |new| follow_port(&self.home, &address, new))?;
+        moved.map_or(Ok(()), |new| follow_address(&self.home, &address, new))?;
         let address = moved.map_or(address, String::from);
         if address.is_empty() {
             let remedy = "Pass it to `Restore::address`";

@@ -335,7 +335,8 @@ pub(super) fn digits(text: &str) -> Result<String, String> {
 
 /// Announces this replica's new address, or corrects the address of a proposed new replica.
 ///
-/// For another port, also change `network.listen` in config/config.toml, and restart.
+/// If the replica listens on another port or IP address, also change `network.listen` in
+/// config/config.toml, and restart.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote committee set-address ada.example.net:4100")]
 pub struct Announce {
@@ -365,7 +366,7 @@ impl Announce {
         if runtime.block_on(operator.probe(address)) != Some(own.link_key) {
             note(&format!(
                 "warning: this replica does not respond at {address} from this machine. If the address \
-                 is wrong, run this command again. For a new port, also change `network.listen` in \
+                 is wrong, run this command again. For a new port or IP address, also change `network.listen` in \
                  config/config.toml and restart the replica"
             ));
         }
