@@ -215,6 +215,6 @@ fn relays_are_validated_and_saved() {
     fs::write(&path, text.replace("relays = []", "relays = [\"junk\"]")).unwrap();
     assert_refused(&stage, "config check --home ada", "overlay.relays");
 
-    done(&stage, &words("init --home ben --address ben.example.org:4100"));
-    assert_refused(&stage, "init --home ben --again", "--address");
+    let identity = done(&stage, &words("init --home ben --address ben.example.org:4100"));
+    assert_eq!(done(&stage, &words("init --home ben --again")), identity);
 }

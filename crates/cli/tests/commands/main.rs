@@ -34,6 +34,7 @@ mod homes;
 mod hosts;
 mod hosts_option;
 mod https;
+mod identity_again;
 mod identity_json;
 mod input_limits;
 mod join_tokens;

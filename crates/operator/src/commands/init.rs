@@ -7,11 +7,12 @@ use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::home_dir::HomeDir;
-use crate::common::output::Output;
+use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
-use crate::overlay::{self, OverlayConfig, RelayOptions, key_address};
+use crate::overlay::{self, OverlayConfig, RelayOptions};
 use clap::Args;
 use outvote::membership::Learner;
+use outvote::setup::steps::follow_address;
 use outvote::setup::{NewReplica, PublicIdentity, SetupError};
 use outvote::{NodeDir, NodeError};
 use outvote_node::new_directory::{self, NewDirectory};
@@ -55,7 +56,9 @@ pub struct Init {
     /// A one-word name for this machine that others will see, usually its operator's name.
     #[arg(long, value_parser = machine_name)]
     name: Option<String>,
-    /// Prints this replica's public identity again without generating new keys.
+    /// Prints this replica's public identity again without generating new keys. This changes
+    /// nothing, unless you correct --name, --relays or --address, which is then saved. A new
+    /// address also changes `network.listen`. To move a member, use `committee set-address`.
     #[arg(long, conflicts_with_all = ["listen", "http"])]
     again: bool,
     #[command(flatten)]
@@ -84,18 +87,17 @@ pub(crate) struct IdentityFields {
 impl Init {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let rules = hooks.newest_rules();
-        let name = self.name.clone().unwrap_or_default();
-        let overlay = self.overlay_config()?;
         let (identity, http, new_directory) = if self.again {
-            let (identity, http) = self.read_again(name, rules)?;
+            let (identity, http) = self.read_again(rules)?;
             (identity, http, None)
         } else {
+            let overlay = self.overlay_config()?;
             let address = self.address.as_ref();
             let listen =
                 self.listen.or(address.map(PublicAddress::listen)).unwrap_or(NewReplica::DEFAULT_LISTEN);
             let home = NodeDir::new(self.home_dir.path());
             let (identity, new_directory) = NewReplica::new(home.root())
-                .name(name)
+                .name(self.name.clone().unwrap_or_default())
                 .optional_address(address.map(PublicAddress::as_str), listen)
                 .http(self.http)
                 .create(rules, |_| Ok(()))
@@ -120,21 +122,30 @@ impl Init {
         Ok(())
     }
 
-    /// Returns the identity of an existing directory, and the address of its HTTP server.
-    fn read_again(&self, name: String, rules: u16) -> Result<(PublicIdentity, SocketAddr), Failure> {
+    /// Returns the identity of an existing directory, and the address of its HTTP server. It saves
+    /// only the options that correct something, because a new replica signs its saved address and
+    /// name (H25).
+    fn read_again(&self, rules: u16) -> Result<(PublicIdentity, SocketAddr), Failure> {
         let home = NodeDir::new(self.home_dir.path());
         let member = public_keys(&home.keys()?);
+        let network =
+            || outvote_node::Settings::load_with(&home.config(), []).map(|settings| settings.network);
+        let http = network()?.http;
+        let (saved_address, _, saved_name) = home.saved_address().unwrap_or_default();
+        let address = self.address.as_ref().map_or(&*saved_address, PublicAddress::as_str).to_string();
+        let name = self.name.as_ref().unwrap_or(&saved_name).clone();
+        if address.is_empty() {
+            return Err(Failure::usage("this replica directory records no address. Pass it with --address"));
+        }
+        self.relays.save(&home)?;
+        if home.has_address() && (address != saved_address || name != saved_name) {
+            follow_address(&home, &saved_address, &address)?;
+            home.note_address(&address, &http.to_string(), &name)?;
+            note(&format!("Saved the change. This replica will listen on {}.", network()?.listen));
+        }
         // Once the keys are printed they may be in use, so a later `init` must not treat the
         // directory as unfinished.
         new_directory::confirm(home.root());
-        let http = outvote_node::Settings::load_with(&home.config(), [])?.network.http;
-        let address = self.address.as_ref();
-        let address =
-            address.map_or_else(|| key_address(&member.link_key), |address| address.as_str().into());
-        if home.has_address() {
-            home.note_address(&address, &http.to_string(), &name)?;
-        }
-        self.relays.save(&home)?;
         Ok((PublicIdentity::of(Learner { member, address, http: http.to_string(), name }, rules), http))
     }
 
@@ -147,12 +158,7 @@ impl Init {
             return Ok(Some(config).filter(|config| *config != OverlayConfig::default()));
         }
         overlay::require()?;
-        if self.again {
-            // A forgotten option must not replace a public address.
-            if !NodeDir::new(self.home_dir.path()).has_key_address() {
-                return Err(Failure::usage("this replica has a public address. Pass it with --address"));
-            }
-        } else if !self.relays.is_given() {
+        if !self.relays.is_given() {
             return Err(Failure::usage(
                 "other machines need a way to reach this replica. Pass its public address with --address \
                  HOST:PORT. If it has none, pass --relays with a relay's URL (https://HOST for a member that uses \

@@ -28,7 +28,10 @@ pub fn set_listen_addresses(dir: &NodeDir, listen: SocketAddr, http: SocketAddr)
 }
 
 /// Makes a replica whose public address changes from `old` to `new` listen at the new one.
-pub(super) fn follow_address(dir: &NodeDir, old: &str, new: &str) -> Result<(), NodeError> {
+///
+/// # Errors
+/// Fails if the settings cannot be read or written.
+pub fn follow_address(dir: &NodeDir, old: &str, new: &str) -> Result<(), NodeError> {
     let network = Settings::load_with(&dir.config(), [])?.network;
     let mut listen = network.listen;
     let (old_host, old_port) = old.rsplit_once(':').unwrap_or_default();

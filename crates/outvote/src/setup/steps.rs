@@ -2,6 +2,6 @@
 //! module is internal.
 
 pub use super::backup::back_up_with;
-pub use super::listening::set_listen_addresses;
+pub use super::listening::{follow_address, set_listen_addresses};
 pub use super::restoration::Restoration;
 pub use super::restore_source::{OpenedBackup, RestoreSource, has_only_unused_keys, is_restored_entry};
