@@ -180,11 +180,11 @@ impl Entry {
             // Telegram exports dice, stories and some other kinds without any content.
             text = "[not included in the export]".into();
         }
-        if let Some(origin) = &raw.forwarded_from {
-            text = format!("[forwarded from {origin}] {text}");
+        // The field's presence marks a forwarded message, because its value can be null.
+        if value.get("forwarded_from").is_some() {
+            text = format!("[forwarded from {}] {text}", account_name(raw.forwarded_from));
         }
-        let sender =
-            raw.from.filter(|name| !name.trim().is_empty()).unwrap_or_else(|| DELETED_ACCOUNT.into());
+        let sender = account_name(raw.from);
         // Older exports write a user's ID as a number.
         let account = match &value["from_id"] {
             Value::String(id) => Some(Digest::of(id.as_bytes())),
@@ -193,6 +193,11 @@ impl Entry {
         };
         Ok(Self::Message { sender, account, text, time, has_media, unknown_field })
     }
+}
+
+/// Returns an account's name, which is null or empty in an export if the account was deleted.
+fn account_name(exported: Option<String>) -> String {
+    exported.filter(|name| !name.trim().is_empty()).unwrap_or_else(|| DELETED_ACCOUNT.into())
 }
 
 impl RawEntry {
@@ -250,5 +255,26 @@ impl RawEntry {
         }
         let game = self.game_title.as_ref().map(|title| format!("[game {title}]"));
         game.or_else(|| self.invoice_information.map(|_| "[invoice]".into()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Entry;
+
+    #[test]
+    fn a_message_that_was_forwarded_from_a_deleted_account_is_marked() {
+        for (field, expected) in [
+            ("", "hello"),
+            (r#""forwarded_from": "Rose","#, "[forwarded from Rose] hello"),
+            (r#""forwarded_from": null,"#, "[forwarded from Deleted Account] hello"),
+            (r#""forwarded_from": "","#, "[forwarded from Deleted Account] hello"),
+        ] {
+            let json = format!(
+                r#"{{"type": "message", "date": "2026-12-14T20:01:07", "from": "Tom", {field} "text": "hello"}}"#
+            );
+            let entry = serde_json::from_str(&json).unwrap();
+            assert!(matches!(entry, Entry::Message { text, .. } if text == expected), "{json}");
+        }
     }
 }
