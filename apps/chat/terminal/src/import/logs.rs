@@ -37,7 +37,8 @@ pub(super) struct Reading {
     /// The name or id of the chat to import from the export of a whole Telegram account.
     #[arg(long, value_name = "NAME|ID")]
     chat: Option<String>,
-    /// The encoding of files that are not UTF-8 and have no byte order mark, such as windows-1252.
+    /// The encoding to use instead of UTF-8, such as windows-1252. It applies to every line of
+    /// every file without a byte order mark, so check the result with --dry-run.
     #[arg(long, value_name = "NAME")]
     encoding: Option<String>,
     /// The clock of IRC logs whose times have neither AM nor PM. It is usually detected.
@@ -62,6 +63,8 @@ enum Clock {
 pub(super) struct Logs {
     /// The messages of each file.
     pub(super) messages: Vec<Vec<Message>>,
+    /// The name of each file.
+    pub(super) names: Vec<String>,
     /// The positions of the files that have a 12-hour clock.
     pub(super) twelve_hours: Vec<usize>,
     /// The positions of the files that a messenger wrote.
@@ -79,8 +82,13 @@ pub(super) struct Logs {
 }
 
 impl Logs {
-    /// Reads all files. A file without a single readable message ends the import.
-    pub(super) fn read(paths: &[PathBuf], options: &Reading) -> Result<Self, CommandError> {
+    /// Reads all files. A file without a single readable message ends the import, and so does one
+    /// with invalid bytes unless `skips_unreadable` is set.
+    pub(super) fn read(
+        paths: &[PathBuf],
+        options: &Reading,
+        skips_unreadable: bool,
+    ) -> Result<Self, CommandError> {
         let mut logs = Self::default();
         let mut bytes = 0;
         let mut attached_bytes = 0;
@@ -90,10 +98,9 @@ impl Logs {
             let source = Source::read(path, options.encoding.as_deref(), bytes)?;
             bytes += source.bytes.len() as u64;
             let parsed = match source.format {
-                Format::WhatsApp => whatsapp::read(&source, options)?,
                 Format::Telegram => telegram::read(&source, options.chat.as_deref())?,
                 Format::OutvoteJson => exported::read(&source, &mut attached_bytes)?,
-                _ => read_log(&source, options)?,
+                _ => read_text(&source, options, skips_unreadable)?,
             };
             let name = source.name;
             count += parsed.messages.len();
@@ -115,7 +122,7 @@ impl Logs {
                 shown += 1;
             }
             if let Some(time) = first_future_time(&parsed.messages) {
-                logs.future_date.get_or_insert((name, time));
+                logs.future_date.get_or_insert((name.clone(), time));
             }
             logs.messenger_exports.extend(parsed.is_messenger_export.then_some(logs.messages.len()));
             logs.twelve_hours.extend(parsed.has_twelve_hours.then_some(logs.messages.len()));
@@ -124,6 +131,7 @@ impl Logs {
             logs.skipped_files.extend(parsed.skipped_files);
             logs.file_paths.extend(parsed.file_paths);
             logs.messages.push(parsed.messages);
+            logs.names.push(name);
         }
         if logs.events == 0 && logs.messages.iter().all(Vec::is_empty) {
             return Err(CommandError::failed(
@@ -142,10 +150,27 @@ fn first_future_time(messages: &[Message]) -> Option<LogTime> {
         .find(|time| time.as_wall().is_some_and(|time| time.0 > limit_us))
 }
 
+/// Reads a file that is not JSON. Such a file may have lines in several encodings.
+fn read_text(source: &Source, options: &Reading, skips_unreadable: bool) -> Result<Parsed, CommandError> {
+    let has_invalid_bytes = match source.encoding_error() {
+        Some(error) if !skips_unreadable => return Err(error),
+        error => error.is_some(),
+    };
+    let mut parsed = match source.format {
+        Format::WhatsApp => whatsapp::read(source, options)?,
+        _ => read_log(source, options),
+    };
+    // The caller must see that a log was not read to its end because of this limit.
+    if has_invalid_bytes && parsed.messages.len() <= MESSAGES_MAX {
+        parsed.skip_undecodable(&source.name);
+    }
+    Ok(parsed)
+}
+
 /// Reads an IRC log, or the text that `chat history` prints.
-fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> {
+fn read_log(source: &Source, options: &Reading) -> Parsed {
     let day = options.date.or_else(|| LogDay::of_file_name(source.path.file_name()?.to_str()?));
-    let lines = LogLines::new(source.text()?.as_bytes(), &source.name, day);
+    let lines = LogLines::new(&source.bytes[..], &source.name, day);
     let mut lines = if options.clock == Some(Clock::Pm) { lines.beginning_after_noon() } else { lines };
     let mut parsed = Parsed::default();
     for item in lines.by_ref() {
@@ -155,7 +180,7 @@ fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> 
         }
         let is_no_log = parsed.messages.is_empty() && parsed.unreadable >= UNREADABLE_START_MAX;
         if is_no_log || parsed.messages.len() > MESSAGES_MAX {
-            return Ok(parsed);
+            return parsed;
         }
     }
     parsed.events = lines.events();
@@ -163,7 +188,7 @@ fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> 
     if parsed.has_twelve_hours {
         lines.twelve_hours().apply(&mut parsed.messages);
     }
-    Ok(parsed)
+    parsed
 }
 
 /// Decides whether a log has a 12-hour clock, and reports any guess.

@@ -15,6 +15,7 @@ mod parsed;
 mod report;
 mod room;
 mod room_index;
+mod samples;
 mod source;
 mod telegram;
 mod whatsapp;
@@ -68,7 +69,8 @@ pub(crate) struct Import {
     /// The room to post in. It is created if it does not exist.
     #[arg(long)]
     room: String,
-    /// Shows what would be posted and who could read it, without posting anything.
+    /// Shows what would be posted and who could read it, without posting anything. It also shows a
+    /// few messages with non-ASCII letters from each file, so that you can check their encoding.
     #[arg(long)]
     dry_run: bool,
     /// Posts without asking first. This is the default when there is no terminal.
@@ -80,7 +82,7 @@ pub(crate) struct Import {
     /// Requires an end-to-end encrypted room, which is the default.
     #[arg(long, conflicts_with = "public")]
     invite_only: bool,
-    /// Posts the readable messages even if parts of a file cannot be read.
+    /// Posts the readable messages even if parts of a file cannot be read or have another encoding.
     #[arg(long)]
     skip_unreadable: bool,
     /// Posts the messages even if some are dated in the future.
@@ -115,7 +117,10 @@ impl Import {
         let started = Instant::now();
         let folder = context.folder_for_keys()?;
         self.check()?;
-        let logs = Logs::read(&self.files, &self.reading)?;
+        let logs = Logs::read(&self.files, &self.reading, self.skip_unreadable)?;
+        if self.dry_run {
+            samples::note_all(&logs);
+        }
         // Two imports at once would both generate keys.
         let importer = if self.dry_run { None } else { Some(Importer::lock(context)?) };
         let importer = importer.map(|importer| importer.with_files(logs.file_paths.clone()));

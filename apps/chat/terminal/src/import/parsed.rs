@@ -54,4 +54,17 @@ impl Parsed {
             self.examples.push(description());
         }
     }
+
+    /// Leaves out the messages in which U+FFFD has replaced invalid bytes. Their lines were parsed
+    /// nevertheless, so that the other messages keep their dates and their own further lines.
+    pub(super) fn skip_undecodable(&mut self, file: &str) {
+        let is_undecodable = |message: &mut Message| {
+            [&message.nick, &message.text].iter().any(|text| text.contains(char::REPLACEMENT_CHARACTER))
+        };
+        let lines: Vec<u64> =
+            self.messages.extract_if(.., is_undecodable).map(|message| message.line).collect();
+        for line in lines {
+            self.add_unreadable(|| format!("{file}, line {line}: the message has another encoding"));
+        }
+    }
 }

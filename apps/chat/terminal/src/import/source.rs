@@ -2,6 +2,8 @@
 
 use crate::error::CommandError;
 use crate::parsers::{DETECTION_BYTES, Format, decoded};
+use encoding_rs::Encoding;
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -9,6 +11,8 @@ use std::{fs, io};
 
 /// The maximum total size of the files in one import, in bytes. They are held in memory.
 const BYTES_MAX: u64 = 256 << 20;
+/// The length of the longest byte order mark.
+const BYTE_ORDER_MARK_MAX: u64 = 3;
 /// The files that hold the messages in a folder from `chat export`, Telegram, WhatsApp or Signal.
 const IN_FOLDER: [&str; 8] = [
     "messages.json",
@@ -31,6 +35,8 @@ pub(super) struct Source {
     pub(super) format: Format,
     /// The contents, converted to UTF-8 if the encoding is known.
     pub(super) bytes: Vec<u8>,
+    /// The encoding that the user has named, unless a byte order mark overrides it.
+    encoding: Option<String>,
 }
 
 impl Source {
@@ -42,14 +48,17 @@ impl Source {
         let name = if is_stdin { "standard input".into() } else { path.display().to_string() };
         let cannot =
             |error: io::Error| CommandError::usage(format!("cannot read {name}: {error}. Check the path"));
-        let (file, size): (Box<dyn Read>, u64) = if is_stdin {
+        let (mut file, size): (Box<dyn Read>, u64) = if is_stdin {
             (Box::new(io::stdin()), 0)
         } else {
             let file = File::open(&path).map_err(cannot)?;
             let size = file.metadata().map_err(cannot)?.len();
             (Box::new(file), size)
         };
-        let mut reader = decoded(file, encoding).map_err(|encoding| {
+        let mut start = Vec::new();
+        file.by_ref().take(BYTE_ORDER_MARK_MAX).read_to_end(&mut start).map_err(cannot)?;
+        let has_mark = Encoding::for_bom(&start).is_some();
+        let mut reader = decoded(start.as_slice().chain(file), encoding).map_err(|encoding| {
             CommandError::usage(format!(
                 "the encoding `{encoding}` is unknown. Use a name like --encoding koi8-r"
             ))
@@ -71,20 +80,31 @@ impl Source {
                 BYTES_MAX >> 20
             )));
         }
-        Ok(Self { path, name, format, bytes })
+        Ok(Self { path, name, format, bytes, encoding: encoding.filter(|_| !has_mark).map(String::from) })
     }
 
-    /// Returns the contents as text, or an error that names the first line with invalid bytes.
-    pub(super) fn text(&self) -> Result<&str, CommandError> {
-        str::from_utf8(&self.bytes).map_err(|error| {
-            let before = String::from_utf8_lossy(&self.bytes[..error.valid_up_to()]);
-            let line = 1 + before.matches(['\n', '\r']).count() - before.matches("\r\n").count();
-            CommandError::usage(format!(
-                "{}, line {line}: the text is not valid UTF-8, so nothing was sent. Pass the file's \
-                 encoding, such as --encoding windows-1252 for Western Europe or --encoding koi8-r for Russian",
-                self.name
-            ))
-        })
+    /// Returns the contents as text, with U+FFFD in place of any invalid bytes.
+    pub(super) fn text(&self) -> Cow<'_, str> {
+        String::from_utf8_lossy(&self.bytes)
+    }
+
+    /// Returns the error for the first line with bytes that are invalid in the file's encoding.
+    pub(super) fn encoding_error(&self) -> Option<CommandError> {
+        let valid_bytes = match str::from_utf8(&self.bytes) {
+            Err(error) => error.valid_up_to(),
+            // The conversion from a named encoding has replaced such bytes already.
+            Ok(text) => self.encoding.as_ref().and_then(|_| text.find(char::REPLACEMENT_CHARACTER))?,
+        };
+        let before = String::from_utf8_lossy(&self.bytes[..valid_bytes]);
+        let line = 1 + before.matches(['\n', '\r']).count() - before.matches("\r\n").count();
+        Some(CommandError::usage(format!(
+            "{}, line {line}: the text is not valid {}, so nothing was sent. If the whole file has another encoding, \
+             name it, such as --encoding windows-1252 for Western Europe or --encoding koi8-r for Russian. That \
+             option applies to every line of every file, and garbles text in any other encoding, so check the result \
+             with --dry-run. To import only the messages that are valid, pass --skip-unreadable",
+            self.name,
+            self.encoding.as_deref().unwrap_or("UTF-8")
+        )))
     }
 }
 

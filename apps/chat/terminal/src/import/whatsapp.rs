@@ -13,7 +13,7 @@ use outvote_operator::unstable::console::note;
 
 pub(super) fn read(source: &Source, options: &Reading) -> Result<Parsed, CommandError> {
     let file = &source.name;
-    let mut chat = WhatsAppChat::read(source.text()?, file, options.date_order, MESSAGES_MAX).map_err(|error| match error {
+    let mut chat = WhatsAppChat::read(&source.text(), file, options.date_order, MESSAGES_MAX).map_err(|error| match error {
         WhatsAppError::AmbiguousDates { line, date } => CommandError::usage(format!(
             "{file}, line {line}: the date {date} in this WhatsApp export could have the day, the month or the year first, so \
              nothing was sent. Pass --date-order dmy (day first), --date-order mdy (month first) or --date-order ymd (year first)"

@@ -11,6 +11,7 @@ mod erasure;
 mod files;
 mod group;
 mod import;
+mod import_encodings;
 mod import_files;
 mod import_logs;
 mod import_messengers;
