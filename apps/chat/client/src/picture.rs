@@ -3,20 +3,28 @@
 //! The pixels are not re-encoded. A JPEG, PNG or WebP keeps only the parts that are needed to draw
 //! it, including its orientation.
 
-use bytes::{Bytes, BytesMut};
-use img_parts::jpeg::{Jpeg, JpegSegment, markers};
+use bytes::Bytes;
+use img_parts::jpeg::{JpegSegment, markers};
 use img_parts::png::PngChunk;
-use img_parts::riff::RiffContent;
-use img_parts::webp::{CHUNK_EXIF, CHUNK_VP8X, WebP};
+use img_parts::riff::{RiffChunk, RiffContent};
+use img_parts::webp::{CHUNK_EXIF, CHUNK_VP8X};
 
-/// The first bytes of a JPEG.
-pub const JPEG: &[u8] = b"\xff\xd8";
+const JPEG: &[u8] = b"\xff\xd8";
 const JPEG_END: &[u8] = b"\xff\xd9";
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 /// The prefix of Exif data in a JPEG, and sometimes in a WebP.
 const EXIF: &[u8] = b"Exif\0\0";
 /// The length of a JFIF segment's data before its thumbnail.
 const JFIF_HEADER_BYTES: usize = 12;
+/// Viewers skip stray bytes between a JPEG's segments. More than this many, apart from padding,
+/// suggest a wrong length, after which metadata could be mistaken for a part of the picture.
+const STRAY_BYTES_MAX: usize = 16;
+/// A picture with more segments or chunks than this counts as damaged. It limits the time and the
+/// memory that a crafted file needs.
+const PARTS_MAX: usize = 100_000;
+/// The Exif field with the orientation, and the type that some programs give it instead of SHORT.
+const ORIENTATION_TAG: u16 = 0x0112;
+const LONG_TYPE: usize = 4;
 const UPRIGHT: u8 = 1;
 /// Exif orientations from this value upwards swap width and height.
 const FIRST_ROTATED: u8 = 5;
@@ -27,7 +35,9 @@ const PNG_KEPT: [&[u8]; 14] = [
     b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"mDCV", b"cLLI", b"sBIT", b"bKGD", b"pHYs",
     b"acTL", b"fcTL", b"fdAT",
 ];
-const WEBP_KEPT: [&[u8]; 7] = [b"VP8 ", b"VP8L", b"VP8X", b"ALPH", b"ANIM", b"ANMF", b"ICCP"];
+/// The WebP chunks with pixels, and the others that affect rendering.
+const WEBP_PIXELS: [&[u8]; 3] = [b"VP8 ", b"VP8L", b"ANMF"];
+const WEBP_KEPT: [&[u8]; 4] = [b"VP8X", b"ALPH", b"ANIM", b"ICCP"];
 /// The flags with which an extended WebP announces metadata.
 const WEBP_HAS_EXIF: u8 = 0x08;
 const WEBP_HAS_XMP: u8 = 0x04;
@@ -53,7 +63,8 @@ pub struct Picture {
     pub appendix: Option<&'static str>,
 }
 
-/// Removes a picture's metadata. Returns `None` unless it is an intact JPEG, PNG or WebP.
+/// Removes a picture's metadata. Returns `None` unless it is a JPEG, PNG or WebP whose parts can be
+/// told apart.
 pub fn strip_metadata(bytes: &[u8]) -> Option<Picture> {
     let (bytes, orientation, appendix) = jpeg(bytes).or_else(|| png(bytes)).or_else(|| webp(bytes))?;
     // Chromium ignores the orientation of a WebP.
@@ -84,82 +95,85 @@ fn describe_chunk(kind: &[u8], data: &[u8]) -> Option<&'static str> {
 }
 
 /// Returns true if `bytes` contains one of the `markers`.
-pub fn has_marker(bytes: &[u8], markers: &[&[u8]]) -> bool {
+fn has_marker(bytes: &[u8], markers: &[&[u8]]) -> bool {
     markers.iter().any(|marker| memchr::memmem::find(bytes, marker).is_some())
 }
 
+/// Reads the segments here, because img-parts takes everything after the first scan's header for
+/// pixels, although more segments, pictures and videos can follow.
 fn jpeg(bytes: &[u8]) -> Option<Stripped> {
-    bytes.strip_prefix(JPEG)?;
-    // A file that is cut off can still be drawn in part, so it gets an end marker.
-    let mut rest = Bytes::from([bytes, JPEG_END].concat());
+    let mut rest = bytes.strip_prefix(JPEG).filter(|rest| rest.starts_with(&[markers::P]))?;
     let mut kept = JPEG.to_vec();
     let mut orientation = UPRIGHT;
     let mut embedded = None;
-    loop {
-        // img-parts stops at the header of a scan. It takes the rest for pixels, although more
-        // segments, pictures and videos can follow.
-        let mut has_pixels = false;
-        let mut read = JPEG.len();
-        for segment in Jpeg::from_bytes(rest.clone()).ok()?.segments() {
-            read = start_of_segment(&rest, read, segment.marker())? + segment.len();
-            has_pixels = segment.has_entropy();
-            if let Some(data) = kept_of_segment(segment, &mut orientation, &mut embedded) {
-                kept.extend_from_slice(
-                    &JpegSegment::new_with_contents(segment.marker(), data).encoder().bytes(),
-                );
+    for _ in 0..PARTS_MAX {
+        let (marker, after) = next_marker(rest)?;
+        rest = after;
+        match marker {
+            markers::EOI => {
+                kept.extend(JPEG_END);
+                return Some((kept, orientation, describe_appendix(rest).or(embedded)));
             }
+            markers::RST0..=markers::RST7 => continue,
+            markers::SOF0..=markers::SOF15 | markers::SOS..=markers::APP15 | markers::COM => {}
+            _ => return None,
         }
-        if !has_pixels {
-            let end = start_of_segment(&rest, read, markers::EOI)?;
-            kept.extend(JPEG_END);
-            let appendix = describe_appendix(&rest[end..rest.len() - JPEG_END.len()]);
-            return Some((kept, orientation, appendix.or(embedded)));
+        // The length includes its own two bytes.
+        let (segment, after) = rest.split_at_checked(u16::from_be_bytes(*rest.first_chunk()?).into())?;
+        if let Some(data) = kept_of_segment(marker, segment.get(2..)?, &mut orientation, &mut embedded) {
+            kept.extend_from_slice(&JpegSegment::new_with_contents(marker, data.into()).encoder().bytes());
         }
-        // The pixels end at the next marker that is not a restart marker.
-        let is_marker = |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xd0..=0xd7 | 0xff);
-        let end = read + rest.get(read..)?.windows(2).position(is_marker)?;
-        kept.extend_from_slice(&rest[read..end]);
-        // Make the remainder look like a JPEG of its own. Its buffer is not shared, so this copies
-        // nothing.
-        rest = rest.slice(end - JPEG.len()..);
-        let mut remainder = BytesMut::from(rest);
-        remainder[..JPEG.len()].copy_from_slice(JPEG);
-        rest = remainder.freeze();
+        let (pixels, after) = after.split_at(if marker == markers::SOS { length_of_scan(after) } else { 0 });
+        kept.extend_from_slice(pixels);
+        rest = after;
+    }
+    None
+}
+
+/// Returns the next marker and the bytes after it. A file that is cut off can still be drawn in
+/// part, so its end counts as an end marker.
+fn next_marker(bytes: &[u8]) -> Option<(u8, &[u8])> {
+    let is_padding = |byte: u8| matches!(byte, 0 | markers::P);
+    let start = bytes.windows(2).position(|pair| pair[0] == markers::P && !is_padding(pair[1]));
+    let (skipped, rest) = bytes.split_at(start.unwrap_or(bytes.len()));
+    match rest {
+        _ if skipped.iter().filter(|byte| !is_padding(**byte)).count() > STRAY_BYTES_MAX => None,
+        [_, marker, after @ ..] => Some((*marker, after)),
+        _ => Some((markers::EOI, &[])),
     }
 }
 
-/// Returns the offset of a segment that follows `at` directly or after padding. img-parts also
-/// skips other bytes, and in a damaged file could then mistake metadata for a part of the picture.
-fn start_of_segment(bytes: &[u8], at: usize, marker: u8) -> Option<usize> {
-    let padding = bytes.get(at..)?.iter().take_while(|byte| **byte == markers::P).count().checked_sub(1)?;
-    (bytes.get(at + padding + 1) == Some(&marker)).then_some(at + padding)
+/// A scan's pixels end at the next marker that is not a restart marker.
+fn length_of_scan(bytes: &[u8]) -> usize {
+    let is_marker = |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xd0..=0xd7 | 0xff);
+    bytes.windows(2).position(is_marker).unwrap_or(bytes.len())
 }
 
 /// Returns the data that a JPEG segment keeps, or `None` if the whole segment is removed.
 fn kept_of_segment(
-    segment: &JpegSegment,
+    marker: u8,
+    data: &[u8],
     orientation: &mut u8,
     embedded: &mut Option<&'static str>,
-) -> Option<Bytes> {
-    let data = segment.contents();
-    match segment.marker() {
+) -> Option<Vec<u8>> {
+    match marker {
         markers::APP1 if data.starts_with(EXIF) && *orientation == UPRIGHT => {
             *orientation = orientation_in(data).unwrap_or(UPRIGHT);
-            Some([EXIF, &exif_with_orientation(*orientation)?].concat().into())
+            Some([EXIF, &exif_with_orientation(*orientation)?].concat())
         }
         // Keep only the application segments that define the colours. The JFIF header ends with a
         // thumbnail, whose width and height become zero.
         markers::APP0 if data.starts_with(b"JFIF\0") => {
-            Some([data.get(..JFIF_HEADER_BYTES)?, &[0, 0]].concat().into())
+            Some([data.get(..JFIF_HEADER_BYTES)?, &[0, 0]].concat())
         }
-        markers::APP2 if data.starts_with(b"ICC_PROFILE\0") => Some(data.clone()),
-        markers::APP14 if data.starts_with(b"Adobe") => Some(data.clone()),
+        markers::APP2 if data.starts_with(b"ICC_PROFILE\0") => Some(data.to_vec()),
+        markers::APP14 if data.starts_with(b"Adobe") => Some(data.to_vec()),
         markers::APP1 if has_marker(data, &[b"GPano:", b"GDepth:", b"FLIR\0"]) => {
             *embedded = Some("panorama, depth or thermal data");
             None
         }
         markers::APP0..=markers::APP15 | markers::COM => None,
-        _ => Some(data.clone()),
+        _ => Some(data.to_vec()),
     }
 }
 
@@ -168,7 +182,7 @@ fn png(bytes: &[u8]) -> Option<Stripped> {
     let mut kept = PNG.to_vec();
     let mut orientation = UPRIGHT;
     let mut embedded = None;
-    loop {
+    for _ in 0..PARTS_MAX {
         let chunk = next_png_chunk(&mut rest)?;
         let kind = chunk.kind();
         if &kind == b"eXIf" {
@@ -185,6 +199,7 @@ fn png(bytes: &[u8]) -> Option<Stripped> {
             return Some((kept, orientation, describe_appendix(&rest).or(embedded)));
         }
     }
+    None
 }
 
 fn next_png_chunk(rest: &mut Bytes) -> Option<PngChunk> {
@@ -200,35 +215,65 @@ fn next_png_chunk(rest: &mut Bytes) -> Option<PngChunk> {
     }
 }
 
+/// Reads the chunks here, because img-parts refuses a file whose stated size is slightly too large.
+/// Viewers draw it as long as only metadata is missing.
 fn webp(bytes: &[u8]) -> Option<Stripped> {
-    bytes.strip_prefix(b"RIFF")?;
-    let mut webp = WebP::from_bytes(Bytes::copy_from_slice(bytes)).ok()?;
-    let appendix = bytes.get(usize::try_from(webp.len()).ok()?..).and_then(describe_appendix);
+    let (body, appendix) = split_sized(bytes.strip_prefix(b"RIFF")?)?;
+    let mut rest = body.strip_prefix(b"WEBP")?;
+    let mut subchunks = Vec::new();
     let mut orientation = UPRIGHT;
-    webp.chunks_mut().retain_mut(|chunk| {
-        if chunk.id() != CHUNK_EXIF {
-            return WEBP_KEPT.contains(&&chunk.id()[..]);
-        }
-        orientation = chunk.content().data().and_then(|data| orientation_in(data)).unwrap_or(UPRIGHT);
-        let Some(notes) = exif_with_orientation(orientation) else { return false };
-        *chunk.content_mut() = RiffContent::Data(notes.into());
-        true
-    });
-    if let Some(header) = webp.chunks_mut().first_mut().filter(|chunk| chunk.id() == CHUNK_VP8X) {
+    let mut parts = 0..PARTS_MAX;
+    while let Some((&id, sized)) = rest.split_first_chunk()
+        && let Some((data, after)) = split_sized(sized)
+    {
+        parts.next()?;
+        // Chunks are padded to an even length.
+        rest = after.get(data.len() % 2..).unwrap_or_default();
+        let kept = if id == CHUNK_EXIF {
+            orientation = orientation_in(data).unwrap_or(UPRIGHT);
+            exif_with_orientation(orientation)
+        } else if WEBP_PIXELS.contains(&&id[..]) || WEBP_KEPT.contains(&&id[..]) {
+            // A size that is too large would take in the metadata that follows.
+            sized.strip_prefix(&u32::try_from(data.len()).ok()?.to_le_bytes())?;
+            Some(data.to_vec())
+        } else {
+            None
+        };
+        subchunks.extend(kept.map(|data| RiffChunk::new(id, RiffContent::Data(data.into()))));
+    }
+    subchunks.iter().find(|chunk| WEBP_PIXELS.contains(&&chunk.id()[..]))?;
+    if let Some(header) = subchunks.first_mut().filter(|chunk| chunk.id() == CHUNK_VP8X) {
         let mut data = header.content().data()?.to_vec();
         *data.first_mut()? &= !(WEBP_HAS_XMP | if orientation == UPRIGHT { WEBP_HAS_EXIF } else { 0 });
         *header.content_mut() = RiffContent::Data(data.into());
     }
-    Some((webp.encoder().bytes().into(), orientation, appendix))
+    let file = RiffChunk::new(*b"RIFF", RiffContent::List { kind: Some(*b"WEBP"), subchunks });
+    Some((file.encoder().bytes().into(), orientation, describe_appendix(appendix)))
 }
 
-/// Reads the orientation, from 1 to 8, from Exif data whose other fields may be damaged.
+/// Reads a RIFF size, and returns that many bytes, or all if there are fewer, and the rest.
+fn split_sized(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (size, rest) = bytes.split_first_chunk()?;
+    Some(rest.split_at(usize::try_from(u32::from_le_bytes(*size)).ok()?.min(rest.len())))
+}
+
+/// Reads the orientation, from 1 to 8, from Exif data whose other fields may be damaged. Only the
+/// first directory is read, because crafted directories can overlap and have billions of fields.
 fn orientation_in(notes: &[u8]) -> Option<u8> {
-    let notes = notes.strip_prefix(EXIF).unwrap_or(notes);
-    let exif = exif::Reader::new().continue_on_error(true).read_raw(notes.into());
-    let exif = exif.or_else(|error| error.distill_partial_result(drop)).ok()?;
-    let orientation = exif.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?.value.get_uint(0)?;
-    u8::try_from(orientation).ok().filter(|orientation| (1..=8).contains(orientation))
+    let tiff = notes.strip_prefix(EXIF).unwrap_or(notes);
+    let is_little_endian = tiff.starts_with(b"II");
+    let number = |at: usize, length: usize| {
+        let bytes = tiff.get(at..)?.get(..length)?.iter();
+        let append = |number: usize, byte: &u8| number << 8 | usize::from(*byte);
+        Some(if is_little_endian { bytes.rfold(0, append) } else { bytes.fold(0, append) })
+    };
+    let directory = number(4, 4)?;
+    // A field consists of its tag, its type, the number of its values, and the value.
+    let mut fields = (0..number(directory, 2)?).map(|index| directory + 2 + 12 * index);
+    let field =
+        fields.find(|field| number(*field, 2).is_none_or(|tag| tag == usize::from(ORIENTATION_TAG)))?;
+    let length = if number(field + 2, 2)? == LONG_TYPE { 4 } else { 2 };
+    u8::try_from(number(field + 8, length)?).ok().filter(|orientation| (1..=8).contains(orientation))
 }
 
 /// Builds Exif data that contains only the orientation. Returns `None` for an upright picture,
@@ -236,9 +281,7 @@ fn orientation_in(notes: &[u8]) -> Option<u8> {
 fn exif_with_orientation(orientation: u8) -> Option<Vec<u8>> {
     // A big-endian TIFF with one directory at byte 8, which has a single SHORT field.
     let head: &[u8] = b"MM\0*\0\0\0\x08\0\x01";
-    let field =
-        [&exif::Tag::Orientation.number().to_be_bytes()[..], &[0, 3, 0, 0, 0, 1, 0, orientation, 0, 0]]
-            .concat();
+    let field = [&ORIENTATION_TAG.to_be_bytes()[..], &[0, 3, 0, 0, 0, 1, 0, orientation, 0, 0]].concat();
     (orientation != UPRIGHT).then(|| [head, &field, &[0; 4]].concat())
 }
 

@@ -28,11 +28,11 @@ pub(super) fn prepare(
 }
 
 fn location_error(path: &Path) -> CommandError {
+    let word = shell_word(path);
     CommandError::usage(format!(
-        "{} may contain the location where it was taken, which this program cannot remove, so it was not sent. \
-         Convert a picture to JPEG (`magick {} photo.jpg`), or send the file unchanged with `outvote chat send \
-         ROOM --original PATH`",
-        path.display(),
-        shell_word(path)
+        "{} may contain the location where it was taken, and this program cannot check that, so it was not \
+         sent. Convert a picture with `magick {word} photo.jpg` or a video with `ffmpeg -i {word} -map_chapters -1 \
+         -sn video.mp4`, or send the file unchanged with `outvote chat send ROOM --original PATH`",
+        path.display()
     ))
 }

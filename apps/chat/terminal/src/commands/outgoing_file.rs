@@ -1,6 +1,6 @@
 //! Reads a file for sending, and removes the metadata that could reveal a location.
 
-use super::{picture, video};
+use super::{gif, matroska, picture, video};
 use imagesize::{Compression, ImageType};
 use outvote::Digest;
 use outvote_chat::view::file_name;
@@ -11,7 +11,10 @@ use std::io::{self, Cursor, Read, Seek};
 use std::path::Path;
 
 /// The number of bytes from which a file's format is detected.
-const HEAD_BYTES: u64 = 4096;
+const HEAD_BYTES: usize = 4096;
+/// The number of bytes in which a picture's width and height are sought. A damaged picture can have
+/// millions of parts before them.
+const HEADERS_BYTES_MAX: usize = 2 << 20;
 
 /// The bytes to send, which are on disk or in memory.
 pub trait Source: Read + Seek + Send {}
@@ -23,7 +26,7 @@ impl<T: Read + Seek + Send> Source for T {}
 pub enum FileWarning {
     /// The picture also contained this, such as a video, which is not sent.
     AppendixRemoved(&'static str),
-    /// The file may contain a location that cannot be removed.
+    /// The file is a picture or a video that cannot be checked, so it may contain a location.
     LocationRemains,
 }
 
@@ -42,9 +45,9 @@ fn cannot_read(path: &Path, error: &io::Error) -> String {
 }
 
 /// Opens a file, and rejects it if it is too large. Returns the file's first bytes and the open
-/// file, or all its bytes if it is a picture, which may have to be edited, or a pipe, which cannot
-/// be read twice.
-fn open(path: &Path) -> Result<(Vec<u8>, Option<File>), String> {
+/// file, or all its bytes if it has to be measured or edited, or is a pipe, which cannot be read
+/// twice.
+fn open(path: &Path, is_original: bool) -> Result<(Vec<u8>, Option<File>), String> {
     let cannot = |error| cannot_read(path, &error);
     let most = u64::from(MAX_BLOB_FILE_BYTES);
     let too_large = || {
@@ -61,8 +64,10 @@ fn open(path: &Path) -> Result<(Vec<u8>, Option<File>), String> {
     }
     // A pipe or a device reports no size, so the read has a limit too.
     let mut limited = file.take(most + 1);
-    limited.by_ref().take(HEAD_BYTES).read_to_end(&mut bytes).map_err(cannot)?;
-    if metadata.is_file() && metadata.len() > HEAD_BYTES && !picture::is_picture(&bytes) {
+    limited.by_ref().take(HEAD_BYTES as u64).read_to_end(&mut bytes).map_err(cannot)?;
+    let is_video = picture::has_boxes(&bytes) || bytes.starts_with(matroska::SIGNATURE);
+    let is_needed = imagesize::image_type(&bytes).is_ok() || is_video && !is_original;
+    if metadata.is_file() && metadata.len() > HEAD_BYTES as u64 && !is_needed {
         return Ok((bytes, Some(limited.into_inner())));
     }
     limited.read_to_end(&mut bytes).map_err(cannot)?;
@@ -76,7 +81,7 @@ impl OutgoingFile {
     /// # Errors
     /// Returns a message for the user if the file cannot be read or is too large.
     pub fn open(path: &Path, is_original: bool) -> Result<Self, String> {
-        let (mut bytes, mut file) = open(path)?;
+        let (mut bytes, file) = open(path, is_original)?;
         let picture = strip_metadata(&bytes);
         let is_on_its_side = picture.as_ref().is_some_and(|picture| picture.is_on_its_side);
         let mut warning = None;
@@ -86,16 +91,10 @@ impl OutgoingFile {
                 warning = picture.appendix.map(FileWarning::AppendixRemoved);
                 bytes = picture.bytes;
             }
-            None => {
-                match remove_location(&bytes, file.as_mut()).map_err(|error| cannot_read(path, &error))? {
-                    Location::Absent => {}
-                    Location::Removed(cleaned) => {
-                        bytes = cleaned;
-                        file = None;
-                    }
-                    Location::Remains => warning = Some(FileWarning::LocationRemains),
-                }
+            None if picture::is_picture_or_video(path, &bytes[..bytes.len().min(HEAD_BYTES)]) => {
+                warning = remove_location(&mut bytes).is_none().then_some(FileWarning::LocationRemains);
             }
+            None => {}
         }
         let attachment = describe(path, &bytes, is_on_its_side);
         let source: Box<dyn Source> = match file {
@@ -106,9 +105,22 @@ impl OutgoingFile {
     }
 }
 
+/// Cleans a video or a GIF. Returns `None` if the file has another format, or cannot be checked.
+fn remove_location(bytes: &mut Vec<u8>) -> Option<()> {
+    if picture::has_boxes(bytes) {
+        video::remove_tags(bytes)
+    } else if bytes.starts_with(matroska::SIGNATURE) {
+        matroska::remove_tags(bytes)
+    } else {
+        *bytes = gif::without_metadata(bytes)?;
+        Some(())
+    }
+}
+
 fn describe(path: &Path, bytes: &[u8], is_on_its_side: bool) -> Attachment {
     let media = media_of(path, bytes);
-    let size = imagesize::blob_size(bytes).ok().filter(|_| is_shown_as_picture(&media));
+    let headers = &bytes[..bytes.len().min(HEADERS_BYTES_MAX)];
+    let size = imagesize::blob_size(headers).ok().filter(|_| is_shown_as_picture(&media));
     let sides = size.map_or([0; 2], |size| {
         if is_on_its_side { [size.height, size.width] } else { [size.width, size.height] }
     });
@@ -126,37 +138,6 @@ fn describe(path: &Path, bytes: &[u8], is_on_its_side: bool) -> Attachment {
         reply: None,
         original_time: None,
     }
-}
-
-/// The result of an attempt to remove a file's location.
-enum Location {
-    Absent,
-    /// The video without its location.
-    Removed(Vec<u8>),
-    Remains,
-}
-
-fn remove_location(bytes: &[u8], file: Option<&mut File>) -> io::Result<Location> {
-    let mut in_memory = Cursor::new(bytes);
-    let mut source: &mut dyn Source = match file {
-        Some(file) => file,
-        None => &mut in_memory,
-    };
-    if !picture::may_contain_location(bytes, &mut source)? {
-        return Ok(Location::Absent);
-    }
-    if picture::is_video(bytes) {
-        let mut whole = Vec::new();
-        source.rewind()?;
-        // A file that has grown beyond the limit meanwhile is rejected when it is measured.
-        source.take(u64::from(MAX_BLOB_FILE_BYTES) + 1).read_to_end(&mut whole)?;
-        if let Some(cleaned) = video::without_tags(whole)
-            && !picture::may_contain_location(&cleaned, &mut Cursor::new(&cleaned))?
-        {
-            return Ok(Location::Removed(cleaned));
-        }
-    }
-    Ok(Location::Remains)
 }
 
 /// Returns the media type, detected from the contents for pictures and from the file name

@@ -44,8 +44,8 @@ pub(crate) struct Send {
     #[arg(hide = true)]
     more: Vec<String>,
     /// Attaches a file or picture of up to 100 MiB. Metadata such as the location is removed from
-    /// JPEG, PNG and WebP pictures, and from most videos. A file whose location cannot be
-    /// removed is refused.
+    /// JPEG, PNG, WebP and GIF pictures, and from most MP4, QuickTime, WebM and Matroska videos.
+    /// Any other photo or video is refused, because it may contain a location.
     #[arg(long, value_name = "PATH")]
     file: Option<PathBuf>,
     /// Attaches a file unchanged, including metadata such as the place where a photo was taken.

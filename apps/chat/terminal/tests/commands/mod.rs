@@ -36,4 +36,5 @@ mod tail;
 mod talking;
 mod texts;
 mod tui;
+mod unchecked_media;
 mod upgrading;

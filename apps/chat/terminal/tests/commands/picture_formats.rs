@@ -73,7 +73,8 @@ fn a_jpeg_loses_the_metadata_between_and_after_its_scans() {
     assert_eq!(picture.bytes, [b"\xff\xd8", scan, table, scan, b"\xff\xff\xd9"].concat());
     assert_eq!(picture.appendix, Some("the video of a motion photo"));
     let with_stray_bytes = [b"\xff\xd8", &table[..], b"stray", scan].concat();
-    assert!(strip_metadata(&with_stray_bytes).is_none(), "the sender must be asked instead");
+    let expected = [b"\xff\xd8", &table[..], scan, b"\xff\xd9"].concat();
+    assert_eq!(strip_metadata(&with_stray_bytes).unwrap().bytes, expected);
 }
 
 #[test]
@@ -120,15 +121,8 @@ fn the_sender_is_warned_about_a_picture_that_cannot_be_edited() {
 }
 
 #[test]
-fn only_a_location_in_the_metadata_of_a_video_causes_a_warning() {
-    // A video's frames can contain a metadata tag by chance. A long video is not read into memory.
-    let long = [&10_008_u32.to_be_bytes()[..], b"mdat", &b"loci\0".repeat(2000)].concat();
-    for frames in [&b"\0\0\0\x0dmdatloci\0"[..], &long] {
-        for (last_box, has_location) in [(&b""[..], false), (b"\0\0\0\x0dmoovloci\0", true)] {
-            let video = [b"\0\0\0\x10ftypisom\0\0\0\0", frames, last_box].concat();
-            assert_location_warning("clip.mp4", &video, has_location);
-        }
-    }
+fn a_video_without_tracks_cannot_be_checked_and_a_text_is_no_video() {
+    assert_location_warning("clip.mp4", b"\0\0\0\x10ftypisom\0\0\0\0\0\0\0\x0dmoovloci\0", true);
     assert_location_warning("clip.mov", b"\0\0\0\x08free\0\0\0\x0cmoovgpmd", true);
     assert_location_warning("clip.mov", b"The free gps app", false);
 }
@@ -152,9 +146,10 @@ fn an_iphone_video_loses_its_location_unless_a_track_records_it() {
     assert!(
         sent("IMG_2.MOV", &video("video-orientation", &tags)).bytes == video("video-orientation", &blank)
     );
-    let album =
-        [boxed("trak/mdia/hdlr", b"\0\0\0\0mhlrsoun"), boxed("udta", b"a title and a cover with Exif")];
+    let music_tags = [&[0; 4], &boxed("ilst/covr", b"a cover with Exif")[..]].concat();
+    let album = [boxed("trak/mdia/hdlr", b"\0\0\0\0mhlrsoun"), boxed("udta/meta", &music_tags)];
     let song = [boxed("ftyp", b"M4A "), boxed("moov", &album.concat())].concat();
     assert!(sent("song.m4a", &song).bytes == song, "a song keeps its tags");
+    assert_location_warning("song.m4a", &song, false);
     assert_location_warning("route.mov", &video("location.ISO6709", &tags), true);
 }
