@@ -29,7 +29,7 @@ pub mod impostor;
 mod program;
 
 pub use child::{KillOnDrop, signal};
-pub use file_search::files_containing;
+pub use file_search::{contains_bytes, files_containing};
 pub use files::{assert_mode, copy_all, os_string, set_mode, symlink};
 pub use host::{clock_library, raise_open_file_limit};
 pub use ports::{LINKS_ABOVE, free_ports, reserve_ports};

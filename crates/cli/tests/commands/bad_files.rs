@@ -57,14 +57,14 @@ fn misspelt(whole: &str) -> Vec<Vec<u8>> {
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 #[cfg_attr(not(windows), ignore = "slow")]
 fn a_corrupt_import_is_reported_with_a_fix_and_overwrites_nothing() {
-    let demo = Demo::start(PROGRAM, &[]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, porch] = demo.own_names(["ada", "porch"]);
     let folder = demo.stage.path("demo/client/import");
-    fs::write(demo.stage.path("a.log"), "[10:00] <ada> hello\n").unwrap();
-    let import = || demo.run(&["chat", "import", "a.log", "--room", "lobby", "--public"]);
+    fs::write(demo.stage.path("a.log"), format!("[10:00] <{ada}> hello\n")).unwrap();
+    let import = || demo.run(&["chat", "import", "a.log", "--room", porch, "--public"]);
 
-    let done = ended(
-        without_room(&demo.stage, "chat import a.log --room lobby --public --home demo").output().unwrap(),
-    );
+    let arguments = format!("chat import a.log --room {porch} --public --home demo");
+    let done = ended(without_room(&demo.stage, &arguments).output().unwrap());
     assert_says(&done, 1, &["cannot write", "free space"]);
     let is_whole = fs::read_dir(&folder).unwrap().all(|file| file.unwrap().file_name() == "lock");
     assert!(is_whole, "no half of a file takes the room that is missing");
@@ -74,7 +74,7 @@ fn a_corrupt_import_is_reported_with_a_fix_and_overwrites_nothing() {
     assert_mode(&folder.join("nicks.json"), 0o600);
     // An import that was interrupted leaves such a file.
     let keys: Value = serde_json::from_str(&nicks).unwrap();
-    let [secret, public] = ["secret", "public"].map(|half| keys["ada"][half].as_str().unwrap());
+    let [secret, public] = ["secret", "public"].map(|half| keys[ada][half].as_str().unwrap());
     let unfinished = format!("{{\"session_secret\":\"{secret}\",\"session_key\":\"{public}\"}}");
     for (name, whole) in [("nicks.json", &nicks), ("unfinished.json", &unfinished)] {
         let path = folder.join(name);

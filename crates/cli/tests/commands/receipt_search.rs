@@ -13,9 +13,12 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// Runs the verifier for each line of input, and prints its exit code and its two outputs.
+/// Runs the verifier for each line of input, and prints its exit code and its two outputs. The
+/// receipts share most keys and signatures, so the results of two pure functions are cached.
 const SERVER: &str = r#"
-import contextlib, io, json, sys, verify
+import contextlib, functools, io, json, sys, verify
+verify.is_usable_key = functools.cache(verify.is_usable_key)
+verify.is_valid_signature = functools.cache(verify.is_valid_signature)
 for _ in sys.stdin:
     out, err = io.StringIO(), io.StringIO()
     with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err):

@@ -30,11 +30,14 @@ const REPORTED: [&str; 12] = [
     "a member's key of order 1",
 ];
 
-/// Runs the Python verifier on each pair of files, and prints its conclusion or `refused`.
+/// Runs the Python verifier on each pair of files, and prints its conclusion or `refused`. Most
+/// vectors share their keys and signatures, so the results of two pure functions are cached.
 const EACH: &str = r#"
-import contextlib, io, sys
+import contextlib, functools, io, sys
 sys.path.insert(0, ".")
 import verify
+verify.is_usable_key = functools.cache(verify.is_usable_key)
+verify.is_valid_signature = functools.cache(verify.is_valid_signature)
 for at in range(int(sys.argv[1])):
     said = io.StringIO()
     with contextlib.redirect_stdout(said): code = verify.main([f"{at}.json", f"{at}.toml"])

@@ -10,7 +10,6 @@ use std::sync::Barrier;
 fn every_misbehaviour_can_be_switched_on_and_off() {
     let demo = Demo::start(PROGRAM, &[]);
     a_replica_that_connects_slowly_is_still_reached(&demo);
-    a_second_liar_is_refused(&demo);
     of_two_at_the_same_instant_one_is_refused(&demo);
     for behaviour in Behaviour::ALL.map(Behaviour::name).into_iter().filter(|name| *name != "honest") {
         let told = demo.done(&["traitor", "3", behaviour]).out;
@@ -46,7 +45,10 @@ fn a_replica_that_connects_slowly_is_still_reached(demo: &Demo) {
 }
 
 /// Nobody decides while two of four are silent: the second one is refused, with what to do instead.
-fn a_second_liar_is_refused(demo: &Demo) {
+#[test]
+#[cfg_attr(windows, ignore = "needs a host with Unix")]
+fn a_second_liar_is_refused() {
+    let demo = &Demo::start(PROGRAM, &[]);
     demo.done(&["traitor", "1", "mute"]);
     wait_for_behaviour(demo, 1, "mute");
     let refusal = |words: [&str; 2]| {

@@ -1,9 +1,11 @@
 //! Runs the demo, which is a supervisor and one process per replica.
 
+use super::shared::SharedCluster;
 use super::{Ended, NOTHING_WAITS, PATIENCE, Stage, show_end, until_is};
 use crate::{free_ports, signal, until};
 use serde_json::Value;
 use std::fs;
+use std::path::PathBuf;
 use std::process::{Child, Command};
 
 /// A running demo in its own directory. It has four replicas by default.
@@ -12,8 +14,14 @@ pub struct Demo {
     pub stage: Stage,
     /// The first replica's HTTP port.
     pub port: u16,
-    more: Vec<String>,
-    child: Child,
+    replicas: Replicas,
+}
+
+enum Replicas {
+    /// The test has its own supervisor, which was started with these extra arguments.
+    Own { supervisor: Child, more: Vec<String> },
+    /// The test is one of several on this cluster, and has this number among them.
+    Shared { cluster: &'static SharedCluster, test: usize },
 }
 
 impl Demo {
@@ -26,21 +34,58 @@ impl Demo {
     pub fn start_in(stage: Stage, more: &[&str]) -> Self {
         let port = free_ports();
         let more: Vec<String> = more.iter().map(ToString::to_string).collect();
-        let child = spawn(&stage, port, &more);
-        let demo = Self { stage, port, more, child };
+        let supervisor = spawn(&stage, port, &more);
+        let demo = Self { stage, port, replicas: Replicas::Own { supervisor, more } };
         demo.all_are_there();
         demo
     }
 
+    /// Uses the four replicas that all tests of this test program share. The directory `demo` is
+    /// then a client directory, which belongs to this test alone.
+    ///
+    /// The test must name its users and public rooms with [`Demo::own_name`]. It must not write in
+    /// the lobby, disturb a replica, or expect the cluster to be otherwise empty or idle.
+    pub fn shared(program: &str) -> Self {
+        let cluster = SharedCluster::get(program);
+        let replicas = Replicas::Shared { cluster, test: cluster.next_test() };
+        Self { stage: cluster.client_stage(), port: cluster.port, replicas }
+    }
+
+    /// Returns a name for a user or a room that no other test uses. On the shared cluster, `ada`
+    /// becomes a name like `ada007`, whose length does not depend on the order of the tests. The
+    /// name is leaked, so that it is as easy to use as a literal.
+    pub fn own_name(&self, name: &'static str) -> &'static str {
+        match self.replicas {
+            Replicas::Own { .. } => name,
+            Replicas::Shared { test, .. } => format!("{name}{test:03}").leak(),
+        }
+    }
+
+    /// Applies [`Demo::own_name`] to several names.
+    pub fn own_names<const N: usize>(&self, names: [&'static str; N]) -> [&'static str; N] {
+        names.map(|name| self.own_name(name))
+    }
+
+    /// Returns a replica's directory.
+    pub fn replica_dir(&self, id: usize) -> PathBuf {
+        let home = match self.replicas {
+            Replicas::Own { .. } => self.stage.path("demo"),
+            Replicas::Shared { cluster, .. } => cluster.home(),
+        };
+        home.join(format!("replica-{id}"))
+    }
+
     /// Sends Ctrl-C, and returns the exit code.
     pub fn stop(&mut self) -> Option<i32> {
-        signal(self.child.id(), "INT");
-        until("the demo stops", PATIENCE, || self.child.try_wait().unwrap()).code()
+        let Replicas::Own { supervisor, .. } = &mut self.replicas else { needs_own_demo() };
+        signal(supervisor.id(), "INT");
+        until("the demo stops", PATIENCE, || supervisor.try_wait().unwrap()).code()
     }
 
     /// Starts it again after [`Demo::stop`].
     pub fn start_again(&mut self) {
-        self.child = spawn(&self.stage, self.port, &self.more);
+        let Replicas::Own { supervisor, more } = &mut self.replicas else { needs_own_demo() };
+        *supervisor = spawn(&self.stage, self.port, more);
         self.all_are_there();
     }
 
@@ -134,17 +179,25 @@ impl Demo {
 
 impl Drop for Demo {
     fn drop(&mut self) {
-        // The replicas exit when their parent does.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        if let Replicas::Own { supervisor, .. } = &mut self.replicas {
+            // The replicas exit when their parent does.
+            let _ = supervisor.kill();
+            let _ = supervisor.wait();
+            if std::thread::panicking() {
+                show_end("demo.log", &self.stage.path("demo.log"));
+            }
+        }
         if std::thread::panicking() {
-            show_end("demo.log", &self.stage.path("demo.log"));
             for id in 0..4 {
-                let name = format!("demo/replica-{id}/log.txt");
-                show_end(&name, &self.stage.path(&name));
+                show_end(&format!("demo/replica-{id}/log.txt"), &self.replica_dir(id).join("log.txt"));
             }
         }
     }
+}
+
+#[track_caller]
+fn needs_own_demo() -> ! {
+    panic!("other tests use the shared cluster, so start this test's demo with `Demo::start`")
 }
 
 fn spawn(stage: &Stage, port: u16, more: &[String]) -> Child {

@@ -1,11 +1,13 @@
 //! Fixtures that run the `outvote` program as a user does. `stage` runs commands in a temporary
-//! directory, `running` starts single replicas, `demo` starts the demo, and `terminal` provides a
-//! pseudo-terminal. The test passes the program's path, which only its own package knows.
+//! directory, `running` starts single replicas, `demo` starts the demo, `shared` runs one cluster
+//! for many tests, and `terminal` provides a pseudo-terminal. The test passes the program's path,
+//! which only its own package knows.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first failure")]
 
 mod demo;
 mod pty;
 mod running;
+mod shared;
 mod stage;
 mod terminal;
 

@@ -2,7 +2,7 @@
 
 use super::pty::{self, Pty};
 use super::{PATIENCE, Stage};
-use crate::{KillOnDrop, holds_within, signal, until};
+use crate::{KillOnDrop, contains_bytes, holds_within, signal, until};
 use std::io::{Read as _, Write as _};
 use std::num::NonZeroU16;
 use std::process::Command;
@@ -95,7 +95,7 @@ impl Terminal {
 
     /// Returns true if the program has ever printed these bytes.
     pub fn has_received(&self, bytes: &[u8]) -> bool {
-        self.seen.lock().unwrap().raw.windows(bytes.len()).any(|window| window == bytes)
+        contains_bytes(&self.seen.lock().unwrap().raw, bytes)
     }
 
     /// Sends keys to the program.

@@ -310,16 +310,17 @@ fn a_roster_cannot_rename_a_known_person(replicas: &LyingReplicas<'_>) {
 #[test]
 #[ignore = "slow"]
 fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
-    let demo = Demo::start(PROGRAM, &[]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, ben, cy, spy] = demo.own_names(["ada", "ben", "cy", "spy"]);
     let replicas = LyingReplicas::in_front_of(&demo);
-    room_of(&replicas, ["ada", "ben", "cy", "spy"]);
-    replicas.done("ada", &["send", "plans", "first"]);
+    room_of(&replicas, [ada, ben, cy, spy]);
+    replicas.done(ada, &["send", "plans", "first"]);
     let newest = || EncryptedMessage::read(posted(&replicas).last().unwrap()).unwrap().rotation;
 
     // The replicas offer Ben a room key of their own, with its commitment and then without.
     let forged_key = RoomKey::generate();
     let id = newest();
-    let wrapped = forged_key.wrap(&id, &device_secret(&demo, "ben").encryption_key());
+    let wrapped = forged_key.wrap(&id, &device_secret(&demo, ben).encryption_key());
     for commitment in [Some(forged_key.commitment().0), None] {
         replicas.lie(move |_, answer| {
             if let ChatAnswer::Rotations { rotations, newest: 3 } = answer {
@@ -328,7 +329,7 @@ fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
                 last.commitment = commitment.unwrap_or(last.commitment);
             }
         });
-        let sent = replicas.run("ben", &["send", "plans", "second"]);
+        let sent = replicas.run(ben, &["send", "plans", "second"]);
         assert_eq!(sent.code, if commitment.is_some() { 3 } else { 0 }, "{sent:?}");
         replicas.stop_lying();
     }
@@ -337,7 +338,7 @@ fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
     assert!(newest() != id && messages.all(|it| it.open(&forged_key.secret_of(&it)).is_none()));
 
     // They name an encryption key of their own for every device.
-    replicas.done("ada", &["remove", "plans", "cy"]);
+    replicas.done(ada, &["remove", "plans", cy]);
     let theirs = DecryptionKey::generate();
     let tries = Arc::new(AtomicUsize::new(0));
     let before = rotations(&replicas);
@@ -349,16 +350,16 @@ fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
             counted.fetch_add(1, Ordering::Relaxed);
         }
     });
-    send_in_vain(&replicas, "ada", "third", &tries);
+    send_in_vain(&replicas, ada, "third", &tries);
     replicas.stop_lying();
     assert_eq!(rotations(&replicas), before);
 
-    replicas.done("ada", &["send", "plans", "fourth"]);
+    replicas.done(ada, &["send", "plans", "fourth"]);
     let wrapped = rotations(&replicas).difference(&before).next().unwrap().clone();
     let opens = |secret: &DecryptionKey, id: &Digest| {
         wrapped.chunks(WRAPPED_KEY_BYTES).filter(|one| secret.unwrap_key(id, one).is_some()).count()
     };
-    let opened = ["ada", "ben", "cy", "spy"].map(|name| opens(&device_secret(&demo, name), &newest()));
+    let opened = [ada, ben, cy, spy].map(|name| opens(&device_secret(&demo, name), &newest()));
     assert_eq!((opened, opens(&theirs, &newest()), wrapped.len()), ([1, 1, 0, 0], 0, 2 * WRAPPED_KEY_BYTES));
 }
 
@@ -368,9 +369,10 @@ fn a_response_from_before_the_computer_slept_is_not_fresh() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("a_response_from_before_the_computer_slept_is_not_fresh", "libfaketime");
     };
-    let demo = Demo::start(PROGRAM, &[]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, spy] = demo.own_names(["ada", "spy"]);
     let replicas = LyingReplicas::in_front_of(&demo);
-    room_of(&replicas, ["ada", "spy"]);
+    room_of(&replicas, [ada, spy]);
     let clock = demo.stage.path("clock");
     fs::write(&clock, "+0").unwrap();
     let later = demo.stage.path("clock-later");
@@ -384,7 +386,7 @@ fn a_response_from_before_the_computer_slept_is_not_fresh() {
     });
     let is_check = |query: &ChatQuestion| matches!(query, ChatQuestion::Seals { rooms } if !rooms.is_empty());
     let before = replicas.count_queries(is_check);
-    let mut command = replicas.command("ada", &["send", "plans", "after the nap"]);
+    let mut command = replicas.command(ada, &["send", "plans", "after the nap"]);
     command.env("LD_PRELOAD", library).env("FAKETIME_TIMESTAMP_FILE", &clock).env("FAKETIME_NO_CACHE", "1");
     let sent = ended(command.env("FAKETIME_DONT_FAKE_MONOTONIC", "1").output().unwrap());
     assert!(sent.code == 0 && replicas.count_queries(is_check) >= before + 2, "{sent:?}");

@@ -1,7 +1,8 @@
 //! Tests one user with several devices. Each replica directory acts as another device.
 
 use crate::PROGRAM;
-use outvote_testkit::{Ended, PATIENCE, Running, Stage, all_reach_each_other, ended, until, wait_for_quorum};
+use crate::level::wait_until_level;
+use outvote_testkit::{Ended, PATIENCE, Running, Stage, all_reach_each_other, ended, until};
 use serde_json::Value;
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -54,13 +55,17 @@ impl Drop for Waiting {
     }
 }
 
-struct Friends(Stage);
+struct Friends {
+    stage: Stage,
+    /// The first replica's HTTP port.
+    port: u16,
+}
 
 impl Friends {
     /// Any two replicas may answer a query, so each step first waits for all replicas.
     fn run(&self, home: &str, arguments: &[&str]) -> Ended {
-        all_reach_each_other(&self.0, "net");
-        self.0.run(&[&["chat"], arguments, &["--home", home]].concat())
+        wait_until_level(self.port..self.port + 4);
+        self.stage.run(&[&["chat"], arguments, &["--home", home]].concat())
     }
 
     fn done(&self, home: &str, arguments: &[&str]) -> Ended {
@@ -75,10 +80,13 @@ impl Friends {
 
     /// Runs both sides of linking the phone. `answer` says whether the digits match.
     fn add_phone(&self, answer: &str) -> (Ended, Ended) {
-        let add = Waiting::start(&self.0, LAPTOP, &["devices", "add"]);
+        let add = Waiting::start(&self.stage, LAPTOP, &["devices", "add"]);
         let code = add.wait_for_line("outvote chat devices join ");
-        let join =
-            Waiting::start(&self.0, PHONE, &["devices", "join", &code.to_uppercase(), "--label", "Phone"]);
+        let join = Waiting::start(
+            &self.stage,
+            PHONE,
+            &["devices", "join", &code.to_uppercase(), "--label", "Phone"],
+        );
         let digits = add.wait_for_line("Phone wants to be linked to ada. It must show this number: ");
         join.wait_for_line(&digits);
         let photographed = self.run(FINDER, &["devices", "join", &code]);
@@ -87,8 +95,8 @@ impl Friends {
     }
 
     fn recover(&self, home: &str, code: &str, more: &[&str]) -> Ended {
-        all_reach_each_other(&self.0, "net");
-        Waiting::start(&self.0, home, &[&["recover"], more].concat()).end(code)
+        wait_until_level(self.port..self.port + 4);
+        Waiting::start(&self.stage, home, &[&["recover"], more].concat()).end(code)
     }
 
     /// A command does not wait for warnings if the replicas are slow, so this repeats the command.
@@ -101,12 +109,13 @@ impl Friends {
 #[test]
 #[ignore = "slow"]
 fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
-    let friends = Friends(Stage::new(PROGRAM));
-    friends.0.testnet("net");
-    let _replicas = [LAPTOP, PHONE, FINDER, BEN].map(|home| Running::start(&friends.0, home));
-    wait_for_quorum(&friends.0, "net");
+    let stage = Stage::new(PROGRAM);
+    let port = stage.testnet("net");
+    let friends = Friends { stage, port };
+    let _replicas = [LAPTOP, PHONE, FINDER, BEN].map(|home| Running::start(&friends.stage, home));
+    all_reach_each_other(&friends.stage, "net");
     for (home, name) in [(LAPTOP, "ada"), (BEN, "ben")] {
-        friends.0.done(&["chat", "register", name, "--home", home]);
+        friends.stage.done(&["chat", "register", name, "--home", home]);
     }
     friends.done(LAPTOP, &["create", "attic"]);
     friends.done(LAPTOP, &["send", "attic", "an old line"]);
@@ -119,7 +128,7 @@ fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
         add.code == 3 && join.code == 3 && join.err.contains("did not confirm this one"),
         "{add:?} {join:?}"
     );
-    assert!(!friends.0.path(PHONE).join("client/identities/ada.key").exists());
+    assert!(!friends.stage.path(PHONE).join("client/identities/ada.key").exists());
     let (add, join) = friends.add_phone("y");
     assert!(add.out == "Phone is now linked to ada\n" && join.code == 0, "{add:?} {join:?}");
     the_phone_is_ada(&friends);

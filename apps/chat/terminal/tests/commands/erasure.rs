@@ -10,18 +10,19 @@ const SECRET: &str = "the-secret-plan";
 #[test]
 #[ignore = "slow"]
 fn the_client_keeps_nothing_of_a_deleted_message() {
-    let demo = Demo::start(PROGRAM, &[]);
-    demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "register", "ben"]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, ben, porch] = demo.own_names(["ada", "ben", "porch"]);
+    demo.register(&[ada, ben]);
+    demo.done(&["chat", "create", porch, "--public", "--as", ada]);
     fs::write(demo.stage.path(SECRET), SECRET).unwrap();
     let chat = |name, words: &[&str]| demo.json(&[&["chat"], words, &["--as", name]].concat());
-    for (room, for_ben) in [("lobby", "lobby"), ("@ben", "@ada")] {
-        let index = chat("ada", &["send", room, SECRET, "--file", SECRET])["index"].to_string();
-        chat("ada", &["edit", room, &index, &SECRET.repeat(2)]);
-        assert!(chat("ben", &["history", for_ben]).to_string().contains(SECRET));
+    for (room, for_ben) in [(porch, porch), (&*format!("@{ben}"), &*format!("@{ada}"))] {
+        let index = chat(ada, &["send", room, SECRET, "--file", SECRET])["index"].to_string();
+        chat(ada, &["edit", room, &index, &SECRET.repeat(2)]);
+        assert!(chat(ben, &["history", for_ben]).to_string().contains(SECRET));
         // A user repeats the command if it was interrupted before it had deleted the edits.
         for _ in 0..2 {
-            chat("ada", &["delete", room, &index]);
+            chat(ada, &["delete", room, &index]);
         }
     }
     let files = files_in(&demo.stage.path("demo/client"));

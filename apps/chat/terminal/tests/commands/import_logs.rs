@@ -101,13 +101,14 @@ fn each_nick_gets_its_own_user_name_and_the_importer_keeps_their_name() {
 #[test]
 #[ignore = "slow"]
 fn a_log_is_imported_once_in_any_file_format_and_transcripts_can_be_imported() {
-    let demo = Demo::start(PROGRAM, &[]);
-    demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby", "--public"]);
-    demo.done(&["chat", "send", "lobby", "worth keeping"]);
-    let log = "[10:00] <oak> gr\u{fc}n\n[10:00] <oak> gr\u{fc}n\n[10:01] <oak> two\n";
+    let demo = Demo::shared(PROGRAM);
+    let [ada, oak, porch] = demo.own_names(["ada", "oak", "porch"]);
+    demo.done(&["chat", "register", ada]);
+    demo.done(&["chat", "create", porch, "--public"]);
+    demo.done(&["chat", "send", porch, "worth keeping"]);
+    let log = &format!("[10:00] <{oak}> gr\u{fc}n\n[10:00] <{oak}> gr\u{fc}n\n[10:01] <{oak}> two\n");
     write(&demo, "a.log", log);
-    assert_eq!(counts(&import(&demo, "lobby", &["a.log"])), [3, 3, 0]);
+    assert_eq!(counts(&import(&demo, porch, &["a.log"])), [3, 3, 0]);
     let utf_16: Vec<u8> = format!("\u{feff}{log}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     write(&demo, "utf-16.log", utf_16);
     write(
@@ -116,37 +117,43 @@ fn a_log_is_imported_once_in_any_file_format_and_transcripts_can_be_imported() {
         log.replace('\n', "\r\n").chars().map(|c| u8::try_from(c).unwrap()).collect::<Vec<_>>(),
     );
     write(&demo, "third.log", b"[10:00] <oak> one\r\n\r\n[10:01] <oak> gr\xfcn\r\n");
-    let refused = demo.run(&["chat", "import", "third.log", "--room", "lobby"]);
+    let refused = demo.run(&["chat", "import", "third.log", "--room", porch]);
     assert!(refused.code == 2 && refused.err.contains("third.log, line 3"), "{refused:?}");
     assert!(refused.err.contains("--encoding windows-1252"), "{refused:?}");
-    assert_eq!(counts(&import(&demo, "lobby", &["windows.log", "--encoding", "windows-1252"])), [3, 0, 0]);
+    assert_eq!(counts(&import(&demo, porch, &["windows.log", "--encoding", "windows-1252"])), [3, 0, 0]);
     for again in ["a.log", "utf-16.log"] {
-        assert_eq!(counts(&import(&demo, "lobby", &[again, "--envelope", "1"])), [3, 0, 0], "{again}");
+        assert_eq!(counts(&import(&demo, porch, &[again, "--envelope", "1"])), [3, 0, 0], "{again}");
     }
 
-    let text = demo.done(&["chat", "history", "lobby"]).out;
+    let text = demo.done(&["chat", "history", porch]).out;
     write(&demo, "room.txt", &text);
-    write(&demo, "room.json", demo.done(&["chat", "history", "lobby", "--output", "json"]).out);
+    write(&demo, "room.json", demo.done(&["chat", "history", porch, "--output", "json"]).out);
     for export in ["room.txt", "room.json"] {
-        assert_eq!(counts(&import(&demo, "lobby", &[export])), [4, 0, 0], "{export}");
-        assert_eq!(counts(&import(&demo, export, &[export])), [4, 4, 0], "{export}");
-        assert_eq!(transcript(&demo, export), transcript(&demo, "lobby"), "{export}");
+        let copy = demo.own_name(export);
+        assert_eq!(counts(&import(&demo, porch, &[export])), [4, 0, 0], "{export}");
+        assert_eq!(counts(&import(&demo, copy, &[export])), [4, 4, 0], "{export}");
+        assert_eq!(transcript(&demo, copy), transcript(&demo, porch), "{export}");
     }
-    assert_eq!(counts(&import(&demo, "room.txt", &["room.json"])), [4, 0, 0], "both tell the same");
+    assert_eq!(
+        counts(&import(&demo, demo.own_name("room.txt"), &["room.json"])),
+        [4, 0, 0],
+        "both tell the same"
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn importing_a_file_that_is_not_a_log_changes_nothing() {
-    let demo = Demo::start(PROGRAM, &[]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, garden] = demo.own_names(["ada", "garden"]);
     write(&demo, "list.txt", "# Roses\n- red\n- white\n");
-    let refused = demo.run(&["chat", "import", "list.txt", "--room", "garden"]);
+    let refused = demo.run(&["chat", "import", "list.txt", "--room", garden]);
     assert_fails(&refused, &["list.txt, line 1", "# Roses", "[HH:MM] <nick> text", "nothing was sent"]);
     write(&demo, "empty.log", "");
-    assert_fails(&demo.run(&["chat", "import", "empty.log", "--room", "garden"]), &["empty.log is empty"]);
+    assert_fails(&demo.run(&["chat", "import", "empty.log", "--room", garden]), &["empty.log is empty"]);
     write(&demo, "cut.json", "{\"messages\": [{\"author\": \"ada\"");
     assert_fails(
-        &demo.run(&["chat", "import", "cut.json", "--room", "garden"]),
+        &demo.run(&["chat", "import", "cut.json", "--room", garden]),
         &["cut.json", "nothing was sent"],
     );
     assert!(!demo.stage.path("demo/client/import").exists());
@@ -157,47 +164,55 @@ fn importing_a_file_that_is_not_a_log_changes_nothing() {
         "quiet.log",
         "--- Log opened Mon Dec 14 2026\n20:01 -!- rose [~r@example.org] has joined #garden\n",
     );
-    let report = import(&demo, "garden", &["quiet.log"]);
+    let report = import(&demo, garden, &["quiet.log"]);
     assert_eq!((counts(&report), &report["events"]), ([0, 0, 0], &2.into()));
-    demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "garden"]);
+    demo.done(&["chat", "register", ada]);
+    demo.done(&["chat", "create", garden]);
 }
 
 #[test]
 fn a_user_who_imports_before_registering_keeps_their_name() {
-    let demo = Demo::start(PROGRAM, &[]);
-    write(&demo, "old.log", "[09:00] <ada> a question\n");
-    import(&demo, "memories", &["old.log"]);
-    demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "send", "memories", "still me"]);
-    let messages = demo.json(&["chat", "history", "memories"])["messages"].clone();
-    assert_eq!((&messages[1]["author"], &messages[1]["key"]), (&"ada".into(), &messages[0]["key"]));
+    let demo = Demo::shared(PROGRAM);
+    let [ada, memories] = demo.own_names(["ada", "memories"]);
+    write(&demo, "old.log", format!("[09:00] <{ada}> a question\n"));
+    import(&demo, memories, &["old.log"]);
+    demo.done(&["chat", "register", ada]);
+    demo.done(&["chat", "send", memories, "still me"]);
+    let messages = demo.json(&["chat", "history", memories])["messages"].clone();
+    assert_eq!((&messages[1]["author"], &messages[1]["key"]), (&ada.into(), &messages[0]["key"]));
 }
 
 #[test]
 #[ignore = "slow"]
 fn importing_a_transcript_attributes_no_message_to_the_wrong_user() {
-    let demo = Demo::start(PROGRAM, &[]);
-    demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "garden", "--public"]);
-    let index = demo.json(&["chat", "send", "garden", "tea?"])["index"].to_string();
+    let demo = Demo::shared(PROGRAM);
+    let [ada, oak, garden, again, noon, night] =
+        demo.own_names(["ada", "oak", "garden", "again", "noon", "night"]);
+    demo.done(&["chat", "register", ada]);
+    demo.done(&["chat", "create", garden, "--public"]);
+    let index = demo.json(&["chat", "send", garden, "tea?"])["index"].to_string();
     let texts = ["tea at four?\n  ~ or five", "gladly", "so it says (edited) [+1 2]"];
-    demo.done(&["chat", "edit", "garden", &index, texts[0]]);
-    demo.done(&["chat", "react", "garden", &index, "+1"]);
-    demo.done(&["chat", "reply", "garden", &index, texts[1]]);
-    demo.done(&["chat", "send", "garden", texts[2]]);
-    let saved = demo.done(&["chat", "history", "garden"]).out;
+    demo.done(&["chat", "edit", garden, &index, texts[0]]);
+    demo.done(&["chat", "react", garden, &index, "+1"]);
+    demo.done(&["chat", "reply", garden, &index, texts[1]]);
+    demo.done(&["chat", "send", garden, texts[2]]);
+    let saved = demo.done(&["chat", "history", garden]).out;
     assert!(saved.contains("or five\n  ~ (edited) [+1 1]\n"), "{saved}");
     write(&demo, "garden.txt", saved);
-    assert_eq!(import(&demo, "garden", &["garden.txt"])["posted"], 0);
-    import(&demo, "again", &["garden.txt"]);
-    assert_eq!(history(&demo, "again"), texts);
+    assert_eq!(import(&demo, garden, &["garden.txt"])["posted"], 0);
+    import(&demo, again, &["garden.txt"]);
+    assert_eq!(history(&demo, again), texts);
 
-    write(&demo, "2026-12-14.log", "[11:58] <oak> one\n[12:59] <oak> two\n[01:00] <oak> three\n");
-    let looked = demo.done(&["chat", "import", "2026-12-14.log", "--room", "noon", "--dry-run"]);
+    write(
+        &demo,
+        "2026-12-14.log",
+        format!("[11:58] <{oak}> one\n[12:59] <{oak}> two\n[01:00] <{oak}> three\n"),
+    );
+    let looked = demo.done(&["chat", "import", "2026-12-14.log", "--room", noon, "--dry-run"]);
     assert!(looked.err.contains("12-hour clock") && looked.err.contains("--clock pm"), "{looked:?}");
-    import(&demo, "noon", &["2026-12-14.log"]);
-    assert_eq!(transcript(&demo, "noon"), ["11:58 oak: one", "12:59 oak: two", "13:00 oak: three"]);
-    import(&demo, "night", &["2026-12-14.log", "--clock", "pm"]);
-    assert_eq!(transcript(&demo, "night"), ["23:58 oak: one", "00:59 oak: two", "01:00 oak: three"]);
+    let by_oak = |lines: [(&str, &str); 3]| lines.map(|(time, text)| format!("{time} {oak}: {text}"));
+    import(&demo, noon, &["2026-12-14.log"]);
+    assert_eq!(transcript(&demo, noon), by_oak([("11:58", "one"), ("12:59", "two"), ("13:00", "three")]));
+    import(&demo, night, &["2026-12-14.log", "--clock", "pm"]);
+    assert_eq!(transcript(&demo, night), by_oak([("23:58", "one"), ("00:59", "two"), ("01:00", "three")]));
 }

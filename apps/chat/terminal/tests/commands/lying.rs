@@ -11,7 +11,7 @@ use outvote::protocol::Operation;
 use outvote::{Answer, Digest, KeyFile, KeyRole, NodeDir, read_committee};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_testkit::impostor::{Impostor, Original, Script};
-use outvote_testkit::{Demo, Ended};
+use outvote_testkit::{Demo, Ended, contains_bytes};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -63,7 +63,7 @@ impl<'a> LyingReplicas<'a> {
         let shared = Arc::<Mutex<Shared>>::default();
         let start = |(id, listener): (u16, TcpListener)| {
             let _inside = runtime.enter();
-            let home = NodeDir::new(demo.stage.path(&format!("demo/replica-{id}")));
+            let home = NodeDir::new(demo.replica_dir(usize::from(id)));
             let original = Original {
                 id: ReplicaId(id),
                 address: file.addresses[usize::from(id)].clone(),
@@ -127,7 +127,7 @@ impl<'a> LyingReplicas<'a> {
     /// Returns true if these bytes passed between any replica and a deceived client.
     pub(super) fn has_seen(&self, bytes: &[u8]) -> bool {
         let shared = self.shared.lock().unwrap();
-        shared.traffic.iter().any(|frame| frame.windows(bytes.len()).any(|window| window == bytes))
+        shared.traffic.iter().any(|frame| contains_bytes(frame, bytes))
     }
 }
 

@@ -6,10 +6,11 @@ use super::devices::Waiting;
 use super::lying::{DECEIVED, LyingReplicas};
 use super::sealed::own_file;
 use crate::PROGRAM;
+use crate::level::wait_until_level;
 use outvote::{Digest, KeyPair, PublicKey};
 use outvote_chat::sealed::{RoomKey, Roster, RosterDiff, RosterEntry, Rotation, RotationHeader};
 use outvote_chat::{ChatAnswer, ChatQuestion, direct_name};
-use outvote_testkit::{Demo, Ended, PATIENCE, all_reach_each_other, until};
+use outvote_testkit::{Demo, Ended, PATIENCE, until};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
@@ -38,7 +39,7 @@ impl Scene<'_> {
 
     /// Waits for the slowest replica, because a query may miss another directory's latest write.
     fn catch_up(&self) {
-        all_reach_each_other(&self.demo.stage, "demo");
+        wait_until_level(self.demo.port..self.demo.port + 4);
     }
 
     fn run(&self, home: &str, words: &[&str]) -> Ended {
@@ -192,13 +193,13 @@ fn only_a_room_that_no_device_has_verified_needs_to_be_accepted(scene: &Scene<'_
     scene.done("phone", &["send", "attic", "accepted"]);
 
     replicas.done("ben", &["invite", "cellar", "ada"]);
-    all_reach_each_other(&scene.demo.stage, "demo");
+    scene.catch_up();
     let before = keyring(scene.demo, "ada")["pins"]["set"].clone();
     until("the pins", PATIENCE, || {
         replicas.done("ada", &["rooms"]);
         (keyring(scene.demo, "ada")["pins"]["set"] != before).then_some(())
     });
-    all_reach_each_other(&scene.demo.stage, "demo");
+    scene.catch_up();
     scene.done("phone", &["send", "cellar", "seen on the laptop"]);
 }
 

@@ -152,17 +152,19 @@ fn a_private_room_is_visible_only_to_members(demo: &Demo) {
 #[test]
 #[ignore = "slow"]
 fn a_room_is_renamed_part_by_part_and_listed_with_its_title() {
-    let demo = Demo::start(PROGRAM, &[]);
-    demo.register(&["ben", "ada"]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, ben, porch] = demo.own_names(["ada", "ben", "porch"]);
+    demo.register(&[ben, ada]);
     demo.done(&["chat", "create", "attic"]);
-    let shown = || room(&demo, "attic", "ada").unwrap()["shown"].clone();
+    let shown = || room(&demo, "attic", ada).unwrap()["shown"].clone();
     demo.done(&["chat", "rename", "attic", "Thursday climbing", "--colour", "green"]);
     until_is(&json!({"title": "Thursday climbing", "sign": "", "hue": 152}), shown);
     demo.done(&["chat", "rename", "attic", "--sign", "🧗"]);
     until_is(&json!({"title": "Thursday climbing", "sign": "🧗", "hue": 152}), shown);
     let listed = demo.done(&["chat", "rooms"]).out;
     assert!(listed.contains("attic \"🧗 Thursday climbing\"  (invite-only"), "{listed}");
-    let refused = demo.run(&["chat", "rename", "lobby", "Mine", "--as", "ada"]);
+    demo.done(&["chat", "create", porch, "--public", "--as", ben]);
+    let refused = demo.run(&["chat", "rename", porch, "Mine", "--as", ada]);
     assert!(refused.err.contains("only a moderator or an owner"), "{refused:?}");
     for bad in [&["--sign", "ab"][..], &["--colour", "beige"], &[]] {
         assert_eq!(demo.run(&[&["chat", "rename", "attic"], bad].concat()).code, 2, "{bad:?}");

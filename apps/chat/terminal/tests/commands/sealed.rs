@@ -9,7 +9,7 @@ use outvote_chat::sealed::{EncryptedMessage, MessageSecret, RoomKey};
 use outvote_chat::{ChatOperation, Content, Invitation};
 use outvote_testkit::{
     Demo, Ended, PATIENCE, Running, Stage, all_reach_each_other, assert_mode, cannot_be_done_here,
-    clock_library, ended, signal, time_of, until, until_is,
+    clock_library, contains_bytes, ended, signal, time_of, until, until_is,
 };
 use serde_json::{Value, json};
 use std::fs;
@@ -113,18 +113,16 @@ impl Friends {
 
     /// Returns those of the words that appear anywhere in a replica directory.
     fn stored_by_replicas<'a>(&self, words: &[&'a str]) -> Vec<&'a str> {
-        let mut left: Vec<PathBuf> =
-            (0..4).map(|id| self.0.stage.path(&format!("demo/replica-{id}"))).collect();
+        let mut left: Vec<PathBuf> = (0..4).map(|id| self.0.replica_dir(id)).collect();
         let mut found = Vec::new();
         while let Some(path) = left.pop() {
             left.extend(fs::read_dir(&path).into_iter().flatten().flatten().map(|entry| entry.path()));
             let mut bytes = fs::read(&path).unwrap_or_default();
             if path.extension().is_some_and(|extension| extension == "segment") {
                 // Each sector of the log starts with a header, which can split any word.
-                bytes = bytes.chunks(512).flat_map(|sector| sector.iter().skip(48)).copied().collect();
+                bytes = bytes.chunks(512).filter_map(|sector| sector.get(48..)).collect::<Vec<_>>().concat();
             }
-            let text = String::from_utf8_lossy(&bytes);
-            found.extend(words.iter().filter(|word| text.contains(*word)));
+            found.extend(words.iter().filter(|word| contains_bytes(&bytes, word.as_bytes())));
         }
         words.iter().copied().filter(|word| found.contains(&word)).collect()
     }

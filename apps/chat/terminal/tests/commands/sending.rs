@@ -84,20 +84,21 @@ fn messages_sent_during_an_outage_arrive_in_order_even_if_their_commands_were_ki
 #[test]
 #[ignore = "slow"]
 fn a_command_that_is_killed_at_any_moment_posts_nothing_twice() {
-    let demo = Demo::start(PROGRAM, &[]);
-    demo.done(&["chat", "register", "ada"]);
-    let whole = time_of(|| demo.done(&["chat", "create", "lobby", "--public"]));
+    let demo = Demo::shared(PROGRAM);
+    let [ada, porch] = demo.own_names(["ada", "porch"]);
+    demo.done(&["chat", "register", ada]);
+    let whole = time_of(|| demo.done(&["chat", "create", porch, "--public"]));
     let texts: Vec<String> = (0..12).map(|number| format!("number {number}")).collect();
     for (text, number) in texts.iter().zip(0..) {
-        let mut command = begin(&demo, &["chat", "send", "lobby", text]);
+        let mut command = begin(&demo, &["chat", "send", porch, text]);
         std::thread::sleep(whole * number / 10);
         command.kill().unwrap();
         command.wait().unwrap();
     }
     demo.all_is_sent();
-    demo.done(&["chat", "send", "lobby", "last"]);
+    demo.done(&["chat", "send", porch, "last"]);
     let posted = until("the last one is shown", PATIENCE, || {
-        Some(history(&demo, "lobby")).filter(|posted| posted.last().is_some_and(|text| text == "last"))
+        Some(history(&demo, porch)).filter(|posted| posted.last().is_some_and(|text| text == "last"))
     });
     // Every message that was sent or saved appears once and in order.
     let numbers: Vec<usize> = posted[..posted.len() - 1]
@@ -111,9 +112,10 @@ fn a_command_that_is_killed_at_any_moment_posts_nothing_twice() {
 #[test]
 #[ignore = "slow"]
 fn concurrent_messages_from_two_copies_of_a_directory_are_all_posted() {
-    let demo = Demo::start(PROGRAM, &[]);
-    demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "lobby", "--public"]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, porch] = demo.own_names(["ada", "porch"]);
+    demo.done(&["chat", "register", ada]);
+    demo.done(&["chat", "create", porch, "--public"]);
     fs::create_dir(demo.stage.path("copy")).unwrap();
     fs::copy(demo.stage.path("demo/committee.toml"), demo.stage.path("copy/committee.toml")).unwrap();
     copy_all(&demo.stage.path("demo/client"), &demo.stage.path("copy/client"));
@@ -121,7 +123,7 @@ fn concurrent_messages_from_two_copies_of_a_directory_are_all_posted() {
     for round in 0..6 {
         let both = ["demo", "copy"].map(|home| {
             let text = format!("{home} {round}");
-            let mut command = demo.stage.command(&["chat", "send", "lobby", &text, "--home", home]);
+            let mut command = demo.stage.command(&["chat", "send", porch, &text, "--home", home]);
             let command = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
             texts.push(text);
             (home, command)
@@ -132,7 +134,7 @@ fn concurrent_messages_from_two_copies_of_a_directory_are_all_posted() {
         }
     }
     until_is(&texts, || {
-        let mut posted = history(&demo, "lobby");
+        let mut posted = history(&demo, porch);
         posted.sort_by_key(|text| texts.iter().position(|one| one == text));
         posted
     });

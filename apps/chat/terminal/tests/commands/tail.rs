@@ -2,7 +2,7 @@
 
 use crate::PROGRAM;
 use outvote_testkit::{
-    Demo, KillOnDrop, PATIENCE, all_reach_each_other, is_last, kill, signal, until, until_is,
+    Demo, KillOnDrop, PATIENCE, all_reach_each_other, history, is_last, kill, signal, until, until_is,
 };
 use serde_json::Value;
 use std::fs::{self, File};
@@ -116,14 +116,18 @@ fn tail_shows_each_message_once_and_in_order_across_a_leader_crash_and_a_full_re
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 #[cfg_attr(not(windows), ignore = "slow")]
 fn tail_escapes_its_output_and_exits_when_the_pipe_closes_or_access_is_lost() {
-    let demo = demo_with_a_lobby();
+    let demo = Demo::shared(PROGRAM);
+    let [ada, ben, cy, porch] = demo.own_names(["ada", "ben", "cy", "porch"]);
+    demo.register(&[ben, ada]);
+    demo.done(&["chat", "create", porch, "--public"]);
+    let send = |text| demo.done(&["chat", "send", porch, text]);
     // The command shows the messages whether they are sent before or after its first poll.
-    let mut tail = Tail::start(&demo, "tail.txt", &["lobby"]);
+    let mut tail = Tail::start(&demo, "tail.txt", &[porch]);
     let mut unread =
-        KillOnDrop(demo.command(&["chat", "tail", "lobby"]).stdout(Stdio::piped()).spawn().unwrap());
+        KillOnDrop(demo.command(&["chat", "tail", porch]).stdout(Stdio::piped()).spawn().unwrap());
     let red = "red \u{1b}[31m, \u{9b}32m, and \u{202e}backwards";
-    send(&demo, red);
-    send(&demo, "two\nlines");
+    send(red);
+    send("two\nlines");
     let is_day = |line: &String| line.starts_with("--- 20") && line.ends_with(" (UTC) ---");
     let lines = until("both messages are shown", PATIENCE, || {
         Some(tail.lines()).filter(|lines| lines.iter().filter(|line| !is_day(line)).count() >= 3)
@@ -131,43 +135,44 @@ fn tail_escapes_its_output_and_exits_when_the_pipe_closes_or_access_is_lost() {
     assert!(is_day(&lines[0]), "the day first: {lines:?}");
     // Midnight may pass between the two messages.
     let lines: Vec<&String> = lines.iter().filter(|line| !is_day(line)).collect();
-    assert!(lines[0].ends_with("ada: red \\u{1b}[31m, \\u{9b}32m, and \\u{202e}backwards"), "{lines:?}");
-    assert!(lines[1].ends_with("ada: two") && lines[2].ends_with("     lines"), "{lines:?}");
+    let escaped = "red \\u{1b}[31m, \\u{9b}32m, and \\u{202e}backwards";
+    assert!(lines[0].ends_with(&format!("{ada}: {escaped}")), "{lines:?}");
+    assert!(lines[1].ends_with(&format!("{ada}: two")) && lines[2].ends_with("     lines"), "{lines:?}");
     assert!(lines[2].starts_with("      "), "no line of a message passes for another message: {lines:?}");
 
     // The JSON output has the same text, and is also safe for the terminal.
-    until_is(&red, || demo.json(&["chat", "history", "lobby"])["messages"][0]["text"].clone());
-    let json = demo.done(&["chat", "history", "lobby", "--output", "json"]).out;
+    until_is(&red, || demo.json(&["chat", "history", porch])["messages"][0]["text"].clone());
+    let json = demo.done(&["chat", "history", porch, "--output", "json"]).out;
     assert!(!json.trim_end().contains(char::is_control), "{json:?}");
 
     // The reader closes the pipe, as `head` does.
     let mut first = [0; 5];
     unread.0.stdout.take().unwrap().read_exact(&mut first).unwrap();
-    send(&demo, "nobody listens to this one");
+    send("nobody listens to this one");
     let ended = until("it notices that nobody reads", PATIENCE, || unread.0.try_wait().unwrap());
     assert_eq!(ended.code(), Some(0));
 
     // A user who is removed from a room gets an error, instead of waiting forever.
     demo.done(&["chat", "create", "private"]);
-    let stranger = demo.run(&["chat", "tail", "private", "--as", "ben"]);
+    let stranger = demo.run(&["chat", "tail", "private", "--as", ben]);
     assert_eq!(stranger.code, 3, "{stranger:?}");
-    demo.done(&["chat", "invite", "private", "ben"]);
-    let mut guest = Tail::start(&demo, "guest.txt", &["private", "--as", "ben"]);
+    demo.done(&["chat", "invite", "private", ben]);
+    let mut guest = Tail::start(&demo, "guest.txt", &["private", "--as", ben]);
     demo.done(&["chat", "send", "private", "welcome"]);
     guest.until_lines(1);
-    demo.done(&["chat", "remove", "private", "ben"]);
+    demo.done(&["chat", "remove", "private", ben]);
     assert_eq!(guest.ended(), Some(3));
 
     // A name cannot pose as a shorter name followed by a message.
-    demo.done(&["chat", "register", "ada: yes"]);
-    send(&demo, "no");
-    is_last(&demo, "no");
-    let shown = demo.done(&["chat", "history", "lobby", "--limit", "1"]).out;
-    assert!(shown.ends_with(" ada\\u{3a} yes: no\n"), "{shown}");
+    demo.done(&["chat", "register", &format!("{ada}: yes")]);
+    send("no");
+    until_is(&Some("no".to_owned()), || history(&demo, porch).pop());
+    let shown = demo.done(&["chat", "history", porch, "--limit", "1"]).out;
+    assert!(shown.ends_with(&format!(" {ada}\\u{{3a}} yes: no\n")), "{shown}");
 
     // Concurrent registrations of the same name by one user all succeed.
     let register = || {
-        let mut command = demo.command(&["chat", "register", "cy"]);
+        let mut command = demo.command(&["chat", "register", cy]);
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
     };
     let all: Vec<_> = (0..4).map(|_| register()).collect();

@@ -20,6 +20,12 @@ fn demo_of(names: &[&str]) -> Demo {
     demo
 }
 
+/// Registers the users on the shared cluster. The last of them creates the public room.
+fn open_room(demo: &Demo, room: &str, users: &[&str]) {
+    demo.register(users);
+    demo.done(&["chat", "create", room, "--public"]);
+}
+
 fn messages(demo: &Demo, room: &str, reader: &str) -> Vec<Value> {
     demo.json(&["chat", "history", room, "--as", reader])["messages"].as_array().unwrap().clone()
 }
@@ -27,36 +33,38 @@ fn messages(demo: &Demo, room: &str, reader: &str) -> Vec<Value> {
 #[test]
 #[ignore = "slow"]
 fn files_and_pictures_are_uploaded_and_downloaded_intact() {
-    let demo = demo_of(&["ben", "ada"]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, ben, porch] = demo.own_names(["ada", "ben", "porch"]);
+    open_room(&demo, porch, &[ben, ada]);
     let long: Vec<u8> = (0..200_000u32).flat_map(u32::to_le_bytes).collect();
     fs::write(demo.stage.path("cat.gif"), GIF).unwrap();
     fs::write(demo.stage.path("numbers"), &long).unwrap();
-    demo.done(&["chat", "send", "lobby", "our cat", "--file", "cat.gif"]);
-    demo.done(&["chat", "send", "lobby", "--file", "numbers", "--receipt", "numbers.json"]);
-    let shown = messages(&demo, "lobby", "ben");
+    demo.done(&["chat", "send", porch, "our cat", "--file", "cat.gif"]);
+    demo.done(&["chat", "send", porch, "--file", "numbers", "--receipt", "numbers.json"]);
+    let shown = messages(&demo, porch, ben);
     let file = &shown[0]["file"];
     assert_eq!((&file["name"], &file["media"]), (&"cat.gif".into(), &"image/gif".into()));
     assert_eq!(
         (&file["width"], &file["height"], &shown[0]["text"]),
         (&1.into(), &1.into(), &"our cat".into())
     );
-    assert!(demo.done(&["chat", "history", "lobby"]).out.contains("ada: [file cat.gif] our cat\n"));
+    assert!(demo.done(&["chat", "history", porch]).out.contains(&format!("{ada}: [file cat.gif] our cat\n")));
     let proof = demo.stage.run(&["receipt", "verify", "numbers.json", "--committee", "demo/committee.toml"]);
-    assert!(proof.out.contains("message 1 of lobby: (file numbers)"), "{proof:?}");
+    assert!(proof.out.contains(&format!("message 1 of {porch}: (file numbers)")), "{proof:?}");
 
     // An existing file is never overwritten.
-    demo.done(&["chat", "fetch", "lobby", "0", "--as", "ben"]);
+    demo.done(&["chat", "fetch", porch, "0", "--as", ben]);
     assert_eq!(fs::read(demo.stage.path("cat-2.gif")).unwrap(), GIF);
-    demo.done(&["chat", "fetch", "lobby", "#1", "-o", "same"]);
+    demo.done(&["chat", "fetch", porch, "#1", "-o", "same"]);
     assert_eq!(fs::read(demo.stage.path("same")).unwrap(), long);
 
     fs::File::create(demo.stage.path("large")).unwrap().set_len((100 << 20) + 1).unwrap();
     for (file, words) in [("large", "100 MiB"), ("nowhere", "Check the path")] {
-        let refused = demo.run(&["chat", "send", "lobby", "--file", file]);
+        let refused = demo.run(&["chat", "send", porch, "--file", file]);
         assert!(refused.code == 2 && refused.err.contains(words), "{refused:?}");
     }
-    demo.done(&["chat", "send", "lobby", "no file"]);
-    let none = demo.run(&["chat", "fetch", "lobby", "2"]);
+    demo.done(&["chat", "send", porch, "no file"]);
+    let none = demo.run(&["chat", "fetch", porch, "2"]);
     assert!(none.code == 2 && none.err.contains("has no attachment"), "{none:?}");
 }
 
@@ -196,13 +204,15 @@ fn references_to_missing_messages_are_refused(demo: &Demo, deleted: &str) {
 #[test]
 #[ignore = "slow"]
 fn a_room_is_exported_and_imported_into_a_private_one() {
-    let demo = demo_of(&["ben", "ada"]);
-    demo.done(&["chat", "send", "lobby", "one", "--as", "ben"]);
-    demo.done(&["chat", "send", "lobby", "two\nlines"]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, ben, porch] = demo.own_names(["ada", "ben", "porch"]);
+    open_room(&demo, porch, &[ben, ada]);
+    demo.done(&["chat", "send", porch, "one", "--as", ben]);
+    demo.done(&["chat", "send", porch, "two\nlines"]);
     fs::write(demo.stage.path("cat.gif"), GIF).unwrap();
-    demo.done(&["chat", "send", "lobby", "--file", "cat.gif"]);
-    demo.done(&["chat", "export", "lobby", "-o", "kept", "--receipts"]);
-    let again = demo.run(&["chat", "export", "lobby", "-o", "kept"]);
+    demo.done(&["chat", "send", porch, "--file", "cat.gif"]);
+    demo.done(&["chat", "export", porch, "-o", "kept", "--receipts"]);
+    let again = demo.run(&["chat", "export", porch, "-o", "kept"]);
     assert!(again.code == 2 && again.err.contains("already exists"), "{again:?}");
     let receipt = ["receipt", "verify", "kept/receipts/1.json", "--committee", "demo/committee.toml"];
     assert_eq!(demo.stage.json(&receipt)["message"]["text"], "two\nlines");
@@ -210,18 +220,18 @@ fn a_room_is_exported_and_imported_into_a_private_one() {
 
     let made = demo.json(&["chat", "create", "attic"]);
     let stranger =
-        demo.run(&["chat", "import", "kept", "--room", made["room_id"].as_str().unwrap(), "--as", "ben"]);
+        demo.run(&["chat", "import", "kept", "--room", made["room_id"].as_str().unwrap(), "--as", ben]);
     assert!(stranger.code != 0, "{stranger:?}");
     let report = demo.json(&["chat", "import", "kept", "--room", "attic"]);
     assert_eq!((&report["posted"], &report["rejected"]), (&3.into(), &0.into()), "{report}");
-    let old = messages(&demo, "lobby", "ada");
-    let new = messages(&demo, "attic", "ada");
+    let old = messages(&demo, porch, ada);
+    let new = messages(&demo, "attic", ada);
     assert_eq!(new.len(), 3);
     for (old, new) in old.iter().zip(&new) {
         // In an encrypted room, the importer posts each message and labels it with its original
         // author.
-        assert_eq!(new["author"], "ada");
-        assert_eq!(new["nick"].as_str().unwrap_or("ada"), old["author"]);
+        assert_eq!(new["author"], ada);
+        assert_eq!(new["nick"].as_str().unwrap_or(ada), old["author"]);
         // The original time is exact to the second.
         assert_eq!(
             new["said_us"].as_u64().unwrap(),
@@ -283,18 +293,20 @@ fn a_member_is_mentioned_in_any_case_without_spaces_and_by_an_edit() {
 
 #[test]
 fn deleting_an_imported_message_deletes_its_file() {
-    let demo = demo_of(&["ada"]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, porch, hall] = demo.own_names(["ada", "porch", "hall"]);
+    open_room(&demo, hall, &[ada]);
     fs::write(demo.stage.path("cat.gif"), GIF).unwrap();
-    demo.done(&["chat", "send", "lobby", "--file", "cat.gif"]);
-    demo.done(&["chat", "export", "lobby", "-o", "kept"]);
-    demo.done(&["chat", "create", "porch", "--public"]);
-    demo.done(&["chat", "import", "kept", "--room", "porch", "--public"]);
-    let message = &messages(&demo, "porch", "ada")[0];
+    demo.done(&["chat", "send", hall, "--file", "cat.gif"]);
+    demo.done(&["chat", "export", hall, "-o", "kept"]);
+    demo.done(&["chat", "create", porch, "--public"]);
+    demo.done(&["chat", "import", "kept", "--room", porch, "--public"]);
+    let message = &messages(&demo, porch, ada)[0];
     let author = PublicKey(hex::decode(message["key"].as_str().unwrap()).unwrap().try_into().unwrap());
-    let query = ChatQuestion::File { room: "porch".into(), author, file: Digest::of(GIF), from: 0 };
+    let query = ChatQuestion::File { room: porch.into(), author, file: Digest::of(GIF), from: 0 };
     let path = format!("/api/v1/ask?question={}", hex::encode(query.encode()));
     let is_served = || get(demo.port, &path).1.contains(&hex::encode(GIF));
     until("the file is served", PATIENCE, || is_served().then_some(()));
-    demo.done(&["chat", "delete", "porch", &message["index"].to_string()]);
+    demo.done(&["chat", "delete", porch, &message["index"].to_string()]);
     until("the file is gone", PATIENCE, || get(demo.port, &path).1.contains("no-such-file").then_some(()));
 }

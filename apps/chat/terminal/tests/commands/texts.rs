@@ -19,53 +19,54 @@ fn piped(demo: &Demo, arguments: &[&str], input: &[u8]) -> Ended {
 #[test]
 #[ignore = "slow"]
 fn texts_that_look_like_options_come_from_a_pipe_or_span_lines_are_sent_unchanged() {
-    let demo = Demo::start(PROGRAM, &[]);
-    demo.register(&["ben", "ada"]);
-    demo.done(&["chat", "create", "lobby", "--public"]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, ben, porch] = demo.own_names(["ada", "ben", "porch"]);
+    demo.register(&[ben, ada]);
+    demo.done(&["chat", "create", porch, "--public"]);
+    let as_ben = &*format!("--as={ben}");
     let mut posted = Vec::new();
     let say = |more: &[&str]| {
         let done = demo.stage.run(&[&["chat", "send", "--home", "demo"], more].concat());
         assert_eq!(done.code, 0, "{more:?}: {done:?}");
     };
-    for text in ["- milk", "--help", "-h", "--as", "--as=ben", "--", "-1", "---", "--version", "--receipt=x"]
-    {
-        say(&["lobby", text]);
+    for text in ["- milk", "--help", "-h", "--as", as_ben, "--", "-1", "---", "--version", "--receipt=x"] {
+        say(&[porch, text]);
         posted.push(text);
     }
     // Options may stand anywhere, as for every command.
-    demo.done(&["chat", "send", "--as", "ben", "lobby", "--help", "--output", "json"]);
-    demo.done(&["chat", "send", "lobby", "--as", "ben", "between"]);
-    say(&["lobby", "--as", "ben", "--", "--as"]);
-    demo.done(&["chat", "send", "lobby", "--as=ben"]);
-    posted.extend(["--help", "between", "--as", "--as=ben"]);
-    demo.done(&["chat", "send", "lobby", "all:\r\n\tcargo build\r\nend"]);
+    demo.done(&["chat", "send", "--as", ben, porch, "--help", "--output", "json"]);
+    demo.done(&["chat", "send", porch, "--as", ben, "between"]);
+    say(&[porch, "--as", ben, "--", "--as"]);
+    demo.done(&["chat", "send", porch, as_ben]);
+    posted.extend(["--help", "between", "--as", as_ben]);
+    demo.done(&["chat", "send", porch, "all:\r\n\tcargo build\r\nend"]);
     posted.push("all:\n\tcargo build\nend");
-    assert_eq!(piped(&demo, &["chat", "send", "lobby", "-"], b"\tall\r\n  passed\r\n\n").code, 0);
+    assert_eq!(piped(&demo, &["chat", "send", porch, "-"], b"\tall\r\n  passed\r\n\n").code, 0);
     posted.push("\tall\n  passed");
-    until_is(&posted, || history(&demo, "lobby"));
-    let shown = demo.done(&["chat", "history", "lobby"]).out;
+    until_is(&posted, || history(&demo, porch));
+    let shown = demo.done(&["chat", "history", porch]).out;
     assert!(shown.contains("\tcargo build\n") && !shown.contains("\\u{d}"), "{shown}");
 
     // The same holds for replies, edits and direct messages.
-    let first = demo.json(&["chat", "history", "lobby"])["messages"][0]["index"].to_string();
-    run_with_text(&demo, &["reply", "lobby", &first, "- so do I"]);
-    run_with_text(&demo, &["edit", "lobby", &first, "--help"]);
-    run_with_text(&demo, &["direct", "ben", "--help"]);
+    let first = demo.json(&["chat", "history", porch])["messages"][0]["index"].to_string();
+    run_with_text(&demo, &["reply", porch, &first, "- so do I"]);
+    run_with_text(&demo, &["edit", porch, &first, "--help"]);
+    run_with_text(&demo, &["direct", ben, "--help"]);
     let before = until("the new text is shown", PATIENCE, || {
-        Some(history(&demo, "lobby")).filter(|posted| posted[0] == "--help")
+        Some(history(&demo, porch)).filter(|posted| posted[0] == "--help")
     });
 
     for (input, words) in [(&b"\n"[..], "was empty"), (b"a\xffb", "line 1"), (&[b'x'; 20_000], "in parts")] {
-        let refused = piped(&demo, &["chat", "send", "lobby", "-"], input);
+        let refused = piped(&demo, &["chat", "send", porch, "-"], input);
         assert!(refused.code == 2 && refused.err.contains(words), "{refused:?}");
     }
-    let unquoted = demo.run(&["chat", "send", "lobby", "good", "morning"]);
+    let unquoted = demo.run(&["chat", "send", porch, "good", "morning"]);
     assert!(unquoted.code == 2 && unquoted.err.contains("quotes"), "{unquoted:?}");
-    let nothing = demo.run(&["chat", "send", "lobby", "--as", "ben"]);
+    let nothing = demo.run(&["chat", "send", porch, "--as", ben]);
     assert!(nothing.code == 2 && nothing.err.contains("the message text is missing"), "{nothing:?}");
     let help = demo.done(&["chat", "send", "--help"]);
     assert!(help.out.contains("Usage:"), "{help:?}");
-    assert_eq!(history(&demo, "lobby"), before, "none of these said anything");
+    assert_eq!(history(&demo, porch), before, "none of these said anything");
 }
 
 /// Runs a chat command as a script would, with its text last.
@@ -76,19 +77,20 @@ fn run_with_text(demo: &Demo, words: &[&str]) {
 #[test]
 #[ignore = "slow"]
 fn names_are_equal_in_all_unicode_normal_forms() {
-    let demo = Demo::start(PROGRAM, &[]);
-    let composed = "Jos\u{e9}";
-    let apart = "Jose\u{301}";
+    let demo = Demo::shared(PROGRAM);
+    let ada = demo.own_name("ada");
+    let [composed, apart] = demo.own_names(["Jos\u{e9}", "Jose\u{301}"]);
+    let [cafe, cafe_apart] = demo.own_names(["Caf\u{e9}", "Cafe\u{301}"]);
     demo.done(&["chat", "register", apart]);
     assert_eq!(demo.json(&["chat", "register", composed])["name"], composed);
-    demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "create", "Cafe\u{301}", "--public", "--as", composed]);
+    demo.done(&["chat", "register", ada]);
+    demo.done(&["chat", "create", cafe_apart, "--public", "--as", composed]);
     demo.done(&["chat", "create", "attic"]);
     demo.done(&["chat", "invite", "attic", apart]);
-    demo.done(&["chat", "send", "Caf\u{e9}", "one", "--as", apart]);
-    demo.done(&["chat", "send", "Cafe\u{301}", "two", "--as", composed]);
-    until_is(&["one", "two"], || history(&demo, "Caf\u{e9}"));
-    let authors = demo.json(&["chat", "history", "Caf\u{e9}"]);
+    demo.done(&["chat", "send", cafe, "one", "--as", apart]);
+    demo.done(&["chat", "send", cafe_apart, "two", "--as", composed]);
+    until_is(&["one", "two"], || history(&demo, cafe));
+    let authors = demo.json(&["chat", "history", cafe]);
     assert!(authors["messages"].as_array().unwrap().iter().all(|one| one["author"] == composed), "{authors}");
     demo.done(&["chat", "remove", "attic", apart]);
 }

@@ -113,13 +113,16 @@ fn the_last_word(demo: &Demo, terminal: &mut Terminal) {
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 #[cfg_attr(not(windows), ignore = "slow")]
 fn a_signal_restores_the_terminal_and_other_commands_can_use_the_name_meanwhile() {
-    let demo = demo_with_a_lobby();
-    let mut terminal = tui(&demo, Some((30, 120)), &["--as", "ada", "--room", "lobby"]);
-    terminal.until_shown("writing as ada");
-    demo.done(&["chat", "send", "lobby", "one\n\ttwo\tthree", "--as", "ada"]);
+    let demo = Demo::shared(PROGRAM);
+    let [ada, ben, porch] = demo.own_names(["ada", "ben", "porch"]);
+    demo.register(&[ben, ada]);
+    demo.done(&["chat", "create", porch, "--public", "--as", ben]);
+    let mut terminal = tui(&demo, Some((30, 120)), &["--as", ada, "--room", porch]);
+    terminal.until_shown(&format!("writing as {ada}"));
+    demo.done(&["chat", "send", porch, "one\n\ttwo\tthree", "--as", ada]);
     terminal.until_shown("      two     three");
     terminal.type_in("and here\r");
-    terminal.until_screen("the message, sent", |shown| row(shown, "ada and here").is_some());
+    terminal.until_screen("the message, sent", |shown| row(shown, &format!("{ada} and here")).is_some());
     terminal.signal("TERM");
     assert_eq!(terminal.ended(), Some(0));
     until("the terminal is as it was", PATIENCE, || {

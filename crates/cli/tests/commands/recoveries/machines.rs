@@ -3,7 +3,7 @@
 use super::model::{ADA, BEN, EVE, Kind, Model, Person, Room, Step};
 use super::past::set_clock;
 use crate::PROGRAM;
-use crate::door::get;
+use crate::level::wait_until_level;
 use outvote_testkit::{
     Ended, PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, wait_for_quorum,
 };
@@ -142,14 +142,9 @@ impl World {
     /// Records the next command, and waits until no replica could give it an outdated response.
     pub(super) fn prepare(&self, line: &str) {
         self.log.borrow_mut().push(line.into());
-        // A query shows the present block, whereas `/status` is refreshed only now and then.
-        let path =
-            format!("/api/v1/ask?question={}", hex::encode(outvote_chat::ChatQuestion::Rules {}.encode()));
-        let executed =
-            |port| serde_json::from_str::<Value>(&get(port, &path).1).unwrap()["sequence"].as_u64().unwrap();
-        let is_level =
-            || self.machines.len() < 2 || self.ports().map(executed).collect::<BTreeSet<_>>().len() == 1;
-        until("the replicas are level", PATIENCE, || is_level().then_some(()));
+        if self.machines.len() > 1 {
+            wait_until_level(self.ports());
+        }
     }
 
     pub(super) fn run(&self, device: &str, line: &str) -> Ended {
