@@ -124,7 +124,12 @@ fn command_parser() -> clap::Command {
 /// 5000`.
 fn parsed() -> Result<Arguments, clap::Error> {
     let argv = command_line::with_help_last(std::env::args_os().collect());
-    let argv = text_arguments::reorder(argv, &Arguments::command());
+    let program = Arguments::command();
+    let argv = text_arguments::reorder(argv, &program);
+    // Laying out the help takes longer than many commands do, and only an error can show it.
+    if let Ok(arguments) = command_line::parse(program, argv.clone()) {
+        return Ok(arguments);
+    }
     command_line::parse(command_parser(), argv).or_else(|error: clap::Error| {
         if error.kind() != ErrorKind::UnknownArgument {
             return Err(error);
