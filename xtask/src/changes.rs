@@ -47,7 +47,7 @@ impl Changes {
                 continue;
             }
             if is_below(WEB_SOURCES) {
-                changes.steps.extend(["page", "units", "build", "browser"]);
+                changes.steps.extend(["page", "units", "product", "tools", "browser"]);
             } else if is_below(WEB_BUILD) {
                 changes.steps.insert("page");
             } else if is_below(TINY_BFT) {
@@ -66,7 +66,7 @@ impl Changes {
         self.packages.extend(testers.map(|(_, tester)| (*tester).to_owned()));
         self.packages.insert(package.to_owned());
         if is_tool(package) {
-            self.steps.extend(["build", "tests", "measuring"]);
+            self.steps.extend(["tools", "tests", "measuring"]);
         } else {
             self.steps.extend(["product", "slow"]);
         }

@@ -3,7 +3,7 @@
 use crate::acme;
 use crate::bugs::{self, Selection};
 use crate::changes::Changes;
-use crate::command_tests::{ROOM_SEEDS, files, rooms};
+use crate::command_tests::{ROOM_SEEDS, files, reports, rooms};
 use crate::crates;
 use crate::fuzz;
 use crate::history;
@@ -13,13 +13,12 @@ use crate::nightly::{self, growth, peers, torture};
 use crate::package;
 use crate::platforms;
 use crate::proof;
-use crate::runner::{Steps, list, print, run};
+use crate::runner::{CargoTest, Steps, list, print, run};
 use crate::schedules;
 use crate::tree::Tree;
 use crate::upgrade;
 use crate::workspace_hack;
 use std::io::{self, Write};
-use std::path::Path;
 use std::process::ExitCode;
 use std::time::Instant;
 
@@ -31,9 +30,9 @@ cargo xtask check --all        before a release: also run the injected bugs and 
 cargo xtask check --early      run only the checks that take seconds
 cargo xtask check --only STEP  run only this step, or several that are separated by commas
 cargo xtask check --skip STEP  run the checks of CI except these
-cargo xtask check --beside FILE
+cargo xtask check --beside MARKER OUTPUT
                                run what CI needs besides --early and `cargo test`, and share the machine with
-                               `cargo test` until FILE is removed
+                               `cargo test` until the file MARKER is removed; read its tests' times from OUTPUT
 cargo xtask check --list       list the steps
 cargo xtask crates [DIR]       build every published crate, and test the project in DIR (default: examples/tutorial)
                                outside the checkout, against the packages and against a git URL
@@ -62,6 +61,7 @@ cargo xtask rooms [SEEDS]      test encrypted rooms against lying replicas, and 
 cargo xtask nat [TEST]         run replicas behind simulated home routers; needs root
 cargo xtask acme               test certificate orders against Pebble, which is built with Go
 cargo xtask files              test files of 100 MiB and whole chat logs, and time push notifications
+cargo xtask reports            run each benchmark briefly, and check that its report is complete
 cargo xtask upgrade            build the last release, and upgrade clusters of it under load and with crashes
 cargo xtask workspace-hack     update crates/support/workspace-hack after a change of dependencies
 cargo xtask fuzz               run every fuzz target: [--executions N | --minutes M] [--only TARGET]";
@@ -76,7 +76,9 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["check", "--early"] => check(Steps::Early, None),
         ["check", "--only", names] => check(Steps::Only(names), None),
         ["check", "--skip", names] => check(Steps::Except(names), None),
-        ["check", "--beside", marker] => check(Steps::Remaining, Some(marker.as_ref())),
+        ["check", "--beside", marker, output] => {
+            check(Steps::Remaining, Some(CargoTest { marker: marker.as_ref(), output: output.as_ref() }))
+        }
         ["crates", project @ ..] if project.len() < 2 => {
             let project = project.first().unwrap_or(&"examples/tutorial");
             crates::verify(&Tree::own(), project, &mut io::stdout().lock()).map(|()| true)
@@ -104,6 +106,7 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["nat", prefix] => nat::run(&Tree::own(), prefix),
         ["acme"] => acme::run(&Tree::own()),
         ["files"] => files(&Tree::own()),
+        ["reports"] => reports(&Tree::own()),
         ["upgrade"] => upgrade::run(&Tree::own()),
         ["workspace-hack"] => workspace_hack::generate(&Tree::own()).map(|()| true).map_err(io::Error::other),
         ["fuzz", rest @ ..] => fuzz::run(&Tree::own(), rest, &mut io::stdout().lock()),
@@ -126,8 +129,8 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
     }
 }
 
-fn check(selection: Steps<'_>, marker: Option<&Path>) -> io::Result<bool> {
-    run(&Tree::own(), selection, marker, &mut io::stdout().lock())
+fn check(selection: Steps<'_>, beside: Option<CargoTest<'_>>) -> io::Result<bool> {
+    run(&Tree::own(), selection, beside, &mut io::stdout().lock())
 }
 
 fn check_changes(commit: Option<&str>) -> io::Result<bool> {

@@ -22,6 +22,14 @@ pub(crate) fn files(tree: &Tree) -> io::Result<bool> {
     succeeds(command(tree, &tiers::FILES).args(["--nocapture", "--test-threads", "1"]))
 }
 
+/// `cargo xtask reports`: runs each benchmark briefly, and checks that its report is complete.
+/// Returns true if the tests pass.
+pub(crate) fn reports(tree: &Tree) -> io::Result<bool> {
+    let mut tests = cargo(tree, &["test", "--release", "--workspace"]);
+    tests.args(tiers::REPORTS.programs.iter().flat_map(|program| ["--test", program]));
+    succeeds(tests.args(["--", "--ignored"]))
+}
+
 /// The number of seeds that `cargo xtask rooms` tries by default.
 pub(crate) const ROOM_SEEDS: &str = "1000";
 

@@ -1,5 +1,8 @@
 //! Parses the output of `cargo test` into counts of test results.
 
+use crate::slowest::TestTime;
+use std::time::Duration;
+
 /// The sums of all `test result:` lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
@@ -53,6 +56,17 @@ pub fn ignored(output: &str) -> Vec<Ignored> {
             reason: reason.trim_start_matches(',').trim().to_owned(),
         })
         .collect()
+}
+
+/// Returns the time of each test, which a test program prints with `--report-time`.
+#[must_use]
+pub fn times(output: &str) -> Vec<TestTime> {
+    let read = |line: &str| {
+        let (name, result) = line.strip_prefix("test ")?.split_once(" ... ")?;
+        let seconds = result.split_once('<')?.1.strip_suffix("s>")?.parse().ok()?;
+        Some(TestTime { name: name.to_owned(), duration: Duration::try_from_secs_f64(seconds).ok()? })
+    };
+    output.lines().filter_map(read).collect()
 }
 
 /// Parses the `skipped NAME: REASON` lines. A test prints such a line when the host lacks something

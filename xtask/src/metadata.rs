@@ -24,8 +24,6 @@ pub(crate) struct Member {
     pub(crate) directory: String,
     /// Whether plain `cargo test` selects the package.
     pub(crate) is_default: bool,
-    /// The names of its integration test programs.
-    pub(crate) test_programs: Vec<String>,
     manifest: PathBuf,
 }
 
@@ -44,12 +42,10 @@ pub(crate) fn members(tree: &Tree) -> Result<Vec<Member>, String> {
     let read = |package: &Value| {
         let manifest = PathBuf::from(package["manifest_path"].as_str()?);
         let directory = manifest.parent()?.strip_prefix(root).ok()?.to_str()?.replace('\\', "/");
-        let tests = package["targets"].as_array()?.iter().filter(|target| target["kind"][0] == "test");
         Some(Member {
             name: package["name"].as_str()?.to_owned(),
             directory,
             is_default: defaults.contains(&package["id"]),
-            test_programs: tests.filter_map(|target| target["name"].as_str().map(str::to_owned)).collect(),
             manifest,
         })
     };

@@ -32,6 +32,15 @@ pub(crate) fn product() -> Vec<String> {
     workspace_without(TOOLS.iter().copied())
 }
 
+/// Returns the arguments that select the tools, and `outvote-operator`, whose code changes with NAT
+/// traversal. They omit `outvote-cli`, so that they never replace a program that tests are running.
+pub(crate) fn tools(members: &[Member]) -> Vec<String> {
+    // Without `workspace-hack`, the dependencies would get other features and be compiled again.
+    matching(members, |member| {
+        is_tool(&member.name) || ["outvote-operator", "workspace-hack"].contains(&&*member.name)
+    })
+}
+
 /// Returns the arguments that select exactly the members that `is_wanted` accepts.
 pub(crate) fn matching(members: &[Member], is_wanted: impl Fn(&Member) -> bool) -> Vec<String> {
     let unwanted = members.iter().filter(|member| !is_wanted(member));

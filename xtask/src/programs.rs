@@ -3,6 +3,7 @@
 
 use crate::libtest::{self, Ignored};
 use crate::process::{Finished, capture, cargo, command, output};
+use crate::test_compiler;
 use crate::tiers::SLOW_REASON;
 use crate::tree::Tree;
 use serde_json::Value;
@@ -14,9 +15,10 @@ use std::thread;
 use std::time::Instant;
 
 /// The programs that take longest. They start first, so that none runs alone at the end.
-const LONGEST: [&str; 3] = [
+const LONGEST: [&str; 4] = [
     "laboratory tests/networks/main.rs",
     "laboratory tests/laboratory/main.rs",
+    "laboratory tests/nat_commands.rs",
     "cli tests/commands/main.rs",
 ];
 
@@ -111,6 +113,9 @@ impl Program {
             Ok((arguments, left_out)) => {
                 let mut tests = self.command(&[]);
                 tests.args(arguments).env("RUST_TEST_THREADS", threads.to_string());
+                // The option is unstable. This value names no crate of ours, so it changes nothing
+                // for the compilers that some tests run.
+                tests.args(["-Zunstable-options", "--report-time"]).env("RUSTC_BOOTSTRAP", "libtest");
                 (capture(&mut tests), left_out)
             }
             Err(reason) => (Err(reason), Vec::new()),
@@ -136,8 +141,23 @@ pub(crate) fn cores() -> usize {
 /// Builds the test programs that these arguments of `cargo test` select, with the binaries that
 /// they start.
 pub(crate) fn build(tree: &Tree, selection: &[impl AsRef<OsStr>]) -> Result<Vec<Program>, String> {
-    let mut build = cargo(tree, &["test", "--release", "--no-run"]);
-    let finished = capture(build.args(["--message-format", "json-render-diagnostics"]).args(selection))?;
+    run_build(cargo(tree, &["test", "--release", "--no-run"]).args(selection))
+}
+
+/// Builds all test programs of the selected packages, most of them without optimisation, with the
+/// binaries and the named examples that they start.
+pub(crate) fn build_unoptimised(
+    tree: &Tree,
+    packages: &[String],
+    examples: &[&str],
+) -> Result<Vec<Program>, String> {
+    let mut build = cargo(tree, &["build", "--release", "--tests"]);
+    build.args(packages).args(examples.iter().map(|name| format!("--example={name}")));
+    run_build(test_compiler::wrap(tree, &mut build)?)
+}
+
+fn run_build(build: &mut Command) -> Result<Vec<Program>, String> {
+    let finished = capture(build.args(["--message-format", "json-render-diagnostics"]))?;
     if !finished.success {
         return Err(format!("the tests cannot be built\n{}", finished.stderr));
     }

@@ -1,5 +1,7 @@
 //! The result of one check step.
 
+use crate::slowest::TestTime;
+
 /// The outcome of one step: how many checks or tests passed, failed or were skipped, and what to
 /// tell the reader.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -14,6 +16,8 @@ pub struct Report {
     pub skipped: Vec<String>,
     /// Warnings, which do not fail the step.
     pub warnings: Vec<String>,
+    /// The time of each test that ran.
+    pub times: Vec<TestTime>,
 }
 
 impl Report {
@@ -55,6 +59,7 @@ impl Report {
         self.more_failed += other.more_failed;
         self.skipped.extend(other.skipped);
         self.warnings.extend(other.warnings);
+        self.times.extend(other.times);
     }
 
     /// Whether nothing failed.

@@ -1,10 +1,13 @@
 //! Runs the CI check steps concurrently, and prints one line per step followed by the totals.
 
+use crate::libtest;
 use crate::priority::can_use_idle_time;
 use crate::report::Report;
+use crate::slowest::print_slowest;
 use crate::steps::{self, Stage, Step};
 use crate::tree::Tree;
 use std::collections::BTreeMap;
+use std::fs;
 use std::io::{self, Write};
 use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
@@ -88,18 +91,26 @@ impl<'a> Steps<'a> {
     }
 }
 
-/// Runs the selected steps. Prints a line as each step finishes, and then the totals. Returns true
-/// if nothing failed. If an early step fails, only the steps that were selected by name still run.
-///
-/// While the file `marker` exists, `cargo test` is assumed to be running. Until then, nothing is
-/// printed, and only the steps that do not disturb those tests start.
+/// A run of `cargo test` with which the checks share the machine.
+#[derive(Clone, Copy, Debug)]
+pub struct CargoTest<'a> {
+    /// A file that exists until the run has finished. Meanwhile, nothing is printed, and only the
+    /// steps that do not disturb its tests start.
+    pub marker: &'a Path,
+    /// The file with the run's output.
+    pub output: &'a Path,
+}
+
+/// Runs the selected steps. Prints a line as each step finishes, and then the slowest tests and the
+/// totals. Returns true if nothing failed. If an early step fails, only the steps that were
+/// selected by name still run.
 ///
 /// # Errors
-/// Fails if writing to `out` fails.
+/// Fails if reading the output of `cargo test` or writing to `out` fails.
 pub fn run(
     tree: &Tree,
     selection: Steps<'_>,
-    marker: Option<&Path>,
+    beside: Option<CargoTest<'_>>,
     out: &mut impl Write,
 ) -> io::Result<bool> {
     let names = match selection.names(tree) {
@@ -114,28 +125,34 @@ pub fn run(
     let mut checks = None::<Report>;
     let mut tests = None::<Report>;
     let mut failed = Vec::new();
+    let mut times = Vec::new();
     for steps in [early, later] {
         if !failed.is_empty() && !matches!(selection, Steps::Only(_)) {
             break;
         }
         run_concurrently(
             steps,
-            || marker.is_some_and(Path::exists),
+            || beside.is_some_and(|tests| tests.marker.exists()),
             |step| (step.run)(tree),
             |name, report, seconds| {
                 let totals = if steps::TESTS.contains(&name) { &mut tests } else { &mut checks };
                 totals.get_or_insert_default().add(report.clone());
+                times.extend(report.times.iter().map(|time| (name, time.clone())));
                 if !report.is_good() {
-                    failed.push((name.to_owned(), report.clone(), seconds));
+                    failed.push((name, report.clone(), seconds));
                 }
                 print(out, name, &report, seconds)
             },
         )?;
     }
-    if marker.is_some() {
+    if let Some(tests) = beside {
+        let output = fs::read(tests.output)?;
+        let readme = libtest::times(&String::from_utf8_lossy(&output));
+        times.extend(readme.into_iter().map(|time| (steps::README, time)));
         // A CI service may show only the end of the output.
         failed.iter().try_for_each(|(name, report, seconds)| print(out, name, report, *seconds))?;
     }
+    print_slowest(times, out)?;
     let failed: Vec<_> = failed.into_iter().map(|(name, ..)| name).collect();
     for (kind, totals) in [("Checks", checks), ("Tests", tests)] {
         if let Some(totals) = totals {
@@ -154,7 +171,7 @@ fn run_concurrently(
     mut waiting: Vec<&'static Step>,
     are_tests_running: impl Fn() -> bool,
     run: impl Fn(&Step) -> Report + Sync,
-    mut on_finished: impl FnMut(&str, Report, f64) -> io::Result<()>,
+    mut on_finished: impl FnMut(&'static str, Report, f64) -> io::Result<()>,
 ) -> io::Result<()> {
     if waiting.is_empty() {
         return Ok(());

@@ -23,7 +23,7 @@ pub mod versions;
 mod web_app;
 
 use crate::report::Report;
-use crate::tiers::{ACME, FILES, NAT, UPGRADE};
+use crate::tiers::{ACME, FILES, NAT, REPORTS, UPGRADE};
 use crate::tree::Tree;
 use crate::{acme, command_tests, crates, nat, platforms, proof, upgrade};
 use std::io;
@@ -98,10 +98,10 @@ impl Step {
         [self.after, compilers].concat()
     }
 
-    /// Returns true if the step can start while `cargo test` is running. `build` cannot, because it
-    /// replaces the programs that those tests start, and `tiny-bft` compiles at normal priority.
+    /// Returns true if the step can start while `cargo test` is running. `tiny-bft` cannot, because
+    /// it compiles at normal priority.
     pub(crate) fn can_run_beside_tests(&self, can_use_idle_time: bool) -> bool {
-        can_use_idle_time && !["build", "tiny-bft"].contains(&self.name) && !TESTS.contains(&self.name)
+        can_use_idle_time && self.name != "tiny-bft" && !TESTS.contains(&self.name)
     }
 }
 
@@ -133,7 +133,7 @@ pub(crate) const ALL: &[Step] = &[
         product_tests::build,
         &[README],
     ),
-    ci("tools", "the tools, NAT traversal and their tests compile", tool_tests::build_tools, &["product"]),
+    ci("tools", "the tools, NAT traversal and their tests compile", tool_tests::build, &["product"]),
     ci(
         "proof",
         "Z3 proves safety for every cluster size, and refutes each injected bug",
@@ -153,18 +153,12 @@ pub(crate) const ALL: &[Step] = &[
         &["product", "tiny-bft"],
     ),
     ci(
-        "build",
-        "the program and its examples compile with NAT traversal",
-        tool_tests::build,
-        &["tools", "slow"],
-    ),
-    ci(
         "tests",
         "the tests of the tools, NAT traversal and the manual's commands",
         tool_tests::run,
-        &["build", "go"],
+        &["tools", "slow", "go"],
     ),
-    ci("examples", "the examples in the other crates' documentation pass", examples::run, &["build"]),
+    ci("examples", "the examples in the other crates' documentation pass", examples::run, &["tools", "slow"]),
     // The next steps hold Cargo's lock for minutes, so they start after the last urgent build.
     release("injection", "the tests compile with the injected bugs", injected_bugs::build, &["examples"]),
     ci("clippy", "clippy and rustdoc have no warnings", clippy::run, &["injection"]),
@@ -187,12 +181,18 @@ pub(crate) const ALL: &[Step] = &[
         &["crates", "units", "tests", "examples"],
     ),
     ci("measuring", "the timing-sensitive tests, one program at a time", tool_tests::measuring, &["browser"]),
+    release(
+        REPORTS.command,
+        "the benchmarks' reports are complete",
+        |tree| of_command(command_tests::reports(tree)),
+        &["measuring", "mistakes", "features", "proof", "windows"],
+    ),
     // Each of these steps replaces the program that the tests start, so they run one at a time.
     release(
         NAT.command,
         "replicas find each other behind every simulated kind of home router",
         |tree| of_command(nat::run(tree, "")),
-        &["measuring", "mistakes", "features", "proof", "windows"],
+        &[REPORTS.command],
     ),
     release(
         FILES.command,

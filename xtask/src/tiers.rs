@@ -34,7 +34,9 @@ pub(crate) const ACME: Suite = Suite { command: "acme", programs: &["commands"],
 pub(crate) const NAT: Suite = Suite { command: "nat", programs: &["networks"], filters: &["nat::"] };
 pub(crate) const UPGRADE: Suite =
     Suite { command: "upgrade", programs: &["commands"], filters: &["rolling_upgrade::"] };
-const SUITES: [Suite; 5] = [TOOLS, FILES, ACME, NAT, UPGRADE];
+pub(crate) const REPORTS: Suite =
+    Suite { command: "reports", programs: &["bench", "growth"], filters: &[""] };
+const SUITES: [Suite; 6] = [TOOLS, FILES, ACME, NAT, UPGRADE, REPORTS];
 
 impl Suite {
     fn reason(&self) -> String {

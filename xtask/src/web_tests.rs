@@ -1,7 +1,9 @@
 //! Counts the results in the reports of the web app's two test runners. Failures are not counted,
 //! because a runner's exit status reports them, together with its output.
 
+use crate::slowest::TestTime;
 use serde_json::Value;
+use std::time::Duration;
 
 /// The tests of one run that did not fail.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -10,14 +12,26 @@ pub struct WebTests {
     pub passed: u64,
     /// The names of the tests that were skipped.
     pub skipped: Vec<String>,
+    /// The time of each test that passed.
+    pub times: Vec<TestTime>,
+}
+
+impl WebTests {
+    fn pass(&mut self, name: String, duration_ms: Option<f64>) {
+        self.passed += 1;
+        let duration = duration_ms.and_then(|ms| Duration::try_from_secs_f64(ms / 1000.0).ok());
+        self.times.extend(duration.map(|duration| TestTime { name, duration }));
+    }
 }
 
 /// Parses the `spec` output of Node's test runner.
 #[must_use]
 pub fn spec_results(stdout: &str) -> WebTests {
     let mut tests = WebTests::default();
-    for (line, _duration) in stdout.lines().filter_map(|line| line.trim_start().rsplit_once(" (")) {
-        tests.passed += u64::from(line.starts_with("✔ "));
+    for (line, duration) in stdout.lines().filter_map(|line| line.trim_start().rsplit_once(" (")) {
+        if let Some(name) = line.strip_prefix("✔ ") {
+            tests.pass(name.to_owned(), duration.strip_suffix("ms)").and_then(|ms| ms.parse().ok()));
+        }
         tests.skipped.extend(line.strip_prefix("﹣ ").map(str::to_owned));
     }
     tests
@@ -36,7 +50,8 @@ pub fn browser_results(report: &str) -> WebTests {
             if runs.is_some_and(|runs| runs.iter().all(|run| run["status"] == "skipped")) {
                 tests.skipped.push(spec["title"].as_str().unwrap_or_default().to_owned());
             } else if spec["ok"] == true {
-                tests.passed += 1;
+                let [file, title] = ["file", "title"].map(|key| spec[key].as_str().unwrap_or_default());
+                tests.pass(format!("{file}: {title}"), spec["tests"][0]["results"][0]["duration"].as_f64());
             }
         }
     }

@@ -39,6 +39,7 @@ fn costs(report: &Value) -> (Vec<f64>, f64) {
 }
 
 #[test]
+#[ignore = "run `cargo xtask reports`"]
 fn a_short_run_measures_real_processes_and_reports_every_field() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
@@ -69,6 +70,7 @@ fn a_short_run_measures_real_processes_and_reports_every_field() {
 }
 
 #[test]
+#[ignore = "run `cargo xtask reports`"]
 fn federated_mode_defaults_to_three_replicas() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
@@ -79,6 +81,7 @@ fn federated_mode_defaults_to_three_replicas() {
 }
 
 #[test]
+#[ignore = "run `cargo xtask reports`"]
 fn callers_that_share_a_client_are_batched_automatically() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
@@ -94,6 +97,7 @@ fn callers_that_share_a_client_are_batched_automatically() {
 }
 
 #[test]
+#[ignore = "run `cargo xtask reports`"]
 fn readers_are_measured_while_others_write() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
@@ -105,6 +109,7 @@ fn readers_are_measured_while_others_write() {
 }
 
 #[test]
+#[ignore = "run `cargo xtask reports`"]
 fn failover_is_measured_by_killing_the_leader() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
@@ -114,6 +119,7 @@ fn failover_is_measured_by_killing_the_leader() {
 }
 
 #[test]
+#[ignore = "run `cargo xtask reports`"]
 fn every_web_client_sees_every_message() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();

@@ -9,6 +9,7 @@ use serde_json::Value;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_outvote-laboratory");
 
 #[test]
+#[ignore = "run `cargo xtask reports`"]
 fn a_replica_that_lost_its_disk_catches_up_and_a_history_grows() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();

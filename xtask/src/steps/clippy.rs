@@ -14,7 +14,8 @@ const LINT_LEVELS: &[&str] = &["--", "-D", "warnings", "--force-warn", "clippy::
 pub(crate) fn run(tree: &Tree) -> Report {
     use_idle_time();
     let check = || {
-        let warnings = lint(tree, &["--workspace", "--all-targets"])?;
+        // `--all-targets` would also check each library as a benchmark, even one without tests.
+        let warnings = lint(tree, &["--workspace", "--lib", "--bins", "--tests", "--examples"])?;
         document(tree)?;
         Ok::<_, String>(Report { warnings, ..Report::one_passed() })
     };

@@ -2,7 +2,7 @@
 
 use super::tests::judge;
 use crate::metadata;
-use crate::packages;
+use crate::packages::{self, is_tool};
 use crate::process::{capture, cargo};
 use crate::report::Report;
 use crate::tree::Tree;
@@ -17,11 +17,18 @@ fn run_examples(tree: &Tree) -> Result<Report, String> {
     // The program and `workspace-hack` have no examples, but the features depend on them.
     let is_needed = |name: &str| ["outvote-cli", "workspace-hack"].contains(&name);
     let members = metadata::members(tree)?;
-    let selection = packages::matching(&members, |member| !member.is_default || is_needed(&member.name));
-    let finished = capture(cargo(tree, EXAMPLES).args(selection))?;
-    let mut report = judge(&finished.stdout, &[]);
-    if report.is_good() {
-        report.failures.extend(finished.stdout_or("the documentation examples exited with an error").err());
+    let product = packages::matching(&members, |member| {
+        is_needed(&member.name) || !(member.is_default || is_tool(&member.name))
+    });
+    let mut report = Report::default();
+    // One selection of both would give some libraries other features, and compile them again.
+    for selection in [product, packages::tools(&members)] {
+        let finished = capture(cargo(tree, EXAMPLES).args(selection))?;
+        let mut part = judge(&finished.stdout, &[]);
+        if part.is_good() {
+            part.failures.extend(finished.stdout_or("the documentation examples exited with an error").err());
+        }
+        report.add(part);
     }
     Ok(report)
 }

@@ -12,6 +12,8 @@ use crate::tree::Tree;
 
 /// Tests with real replicas mostly wait, so even two cores can run this many at once.
 const THREADS_MIN: usize = 6;
+/// The examples that the browser tests start.
+const BROWSER_EXAMPLES: &[&str] = &["board", "private_files"];
 
 static BUILT: CachedBuild = CachedBuild::of_step("product");
 
@@ -19,7 +21,7 @@ fn build_programs(tree: &Tree) -> Result<Vec<Program>, String> {
     let is_wanted = |member: &Member| !is_tool(&member.name) && tree.is_tested(&member.name);
     let members = metadata::members(tree)?;
     let selection = packages::matching(&members, |member| member.is_default || is_wanted(member));
-    let built = programs::build(tree, &selection)?;
+    let built = programs::build_unoptimised(tree, &selection, BROWSER_EXAMPLES)?;
     let select = |program: Program| {
         let member = members.iter().find(|member| member.owns(&program) && is_wanted(member))?;
         let tests = if member.is_default { Tests::Slow } else { Tests::QuickAndSlow };
@@ -30,12 +32,17 @@ fn build_programs(tree: &Tree) -> Result<Vec<Program>, String> {
 
 pub(crate) fn build(tree: &Tree) -> Report {
     use_idle_time();
-    Report::of(BUILT.get(|| build_programs(tree)))
+    Report::of(built(tree))
+}
+
+/// Returns the test programs, and builds them first if no step has done so.
+pub(super) fn built(tree: &Tree) -> Result<Vec<Program>, String> {
+    BUILT.get(|| build_programs(tree))
 }
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let concurrency = Concurrency { programs: 1, threads: programs::cores().max(THREADS_MIN) };
-    match BUILT.get(|| build_programs(tree)) {
+    match built(tree) {
         Ok(programs) => run_programs(tree, "slow", programs, concurrency),
         Err(reason) => Report::one_failed(reason),
     }

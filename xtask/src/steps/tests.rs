@@ -80,7 +80,9 @@ impl Output {
         if let Tests::Matching(filters) = program_run.program.tests
             && let Some(filter) = filters.iter().find(|filter| !has_run(filter))
         {
-            return Some(format!("{name} has no test named `{filter}`; update PARTLY_REPEATED in xtask"));
+            return Some(format!(
+                "{name} has no test named `{filter}`; update xtask/src/steps/tool_tests.rs"
+            ));
         }
         let is_explained = finished.success || counts.failed > 0;
         (!is_explained).then(|| format!("{name} exited with an error\n{}", finished.tail()))
@@ -100,7 +102,7 @@ pub(super) fn count_results(out: &str, skipped: &[Ignored]) -> Report {
     let counts = libtest::counts(out);
     // libtest counts a test that skipped itself as passed.
     let passed = counts.passed.saturating_sub(skipped.len() as u64);
-    let mut report = Report { passed, ..Report::default() };
+    let mut report = Report { passed, times: libtest::times(out), ..Report::default() };
     report.failures = libtest::failures(out, SHOWN_LINES);
     // Count the failed tests that printed no output, without counting the others twice.
     report.more_failed = counts.failed.saturating_sub(report.failures.len() as u64);

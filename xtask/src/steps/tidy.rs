@@ -6,6 +6,7 @@ pub mod chat_words;
 pub mod documents;
 pub mod replica_paths;
 pub mod sources;
+pub mod unit_tests;
 
 use crate::report::Report;
 use crate::tree::Tree;
@@ -27,6 +28,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         if path.ends_with(".rs") {
             problems.extend(sources::rust(path, &text, &mut report.warnings));
             problems.extend(replica_paths::spelled(path, &text));
+            problems.extend(unit_tests::switched_off(path, &text, |path| tree.read(path)));
         } else if path.ends_with(".ts") || path.ends_with(".svelte") {
             problems.extend(sources::page(path, &text, &mut report.warnings));
         } else if path.ends_with(".md") {

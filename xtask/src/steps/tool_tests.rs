@@ -1,6 +1,7 @@
 //! Builds and runs the tests of the tools, and those that need NAT traversal.
 
 use super::cached_build::CachedBuild;
+use super::product_tests;
 use super::tests::run_programs;
 use crate::metadata::{self, Member};
 use crate::packages::{self, is_tool};
@@ -9,7 +10,6 @@ use crate::programs::{self, Concurrency, Program, Tests};
 use crate::report::Report;
 use crate::tiers;
 use crate::tree::Tree;
-use std::collections::BTreeSet;
 
 /// The number of test programs that run concurrently. Most of them spend much of their time
 /// waiting.
@@ -21,44 +21,35 @@ const TIMING_SENSITIVE: &[&str] = &[
     "laboratory tests/flood.rs",
     "laboratory tests/growth.rs",
 ];
-/// The product's tests that check more with NAT traversal or the tools: the package, the test
-/// program, and parts of the tests' names.
-const PARTLY_REPEATED: [(&str, &str, &[&str]); 2] = [
+/// The test programs that check more with NAT traversal, and parts of those tests' names.
+const WITH_NAT_TRAVERSAL: [(&str, &[&str]); 2] = [
     (
-        "outvote-cli",
-        "cli tests/commands/main.rs",
+        "laboratory tests/nat_commands.rs",
         &[
             "gather::the_defaults",
             "guides::the_deployment_guide_leads",
-            "help::every_command",
-            "help::help_for_a_command",
             "join_tokens::a_bad_token",
             "key_addresses::",
-            tiers::TOOLS.filters[0],
         ],
     ),
-    ("outvote-operator", "operator tests/custom_application.rs", &["key_address"]),
+    ("operator tests/custom_application.rs", &["key_address"]),
 ];
+/// The product's test program that checks more once `outvote-laboratory` lies beside `outvote`.
+const WITH_TOOLS: (&str, &[&str]) = (
+    "cli tests/commands/main.rs",
+    &["help::every_command", "help::help_for_a_command", tiers::TOOLS.filters[0]],
+);
 
-static BUILT: CachedBuild = CachedBuild::of_step("build");
+static BUILT: CachedBuild = CachedBuild::of_step("tools");
 
-/// Returns the arguments that select the packages with tests for this step.
-fn selection(members: &[Member]) -> Vec<String> {
-    let is_repeated = |member: &Member| PARTLY_REPEATED.iter().any(|(package, ..)| *package == member.name);
-    // Without `workspace-hack`, the dependencies would get other features and be compiled again.
-    packages::matching(members, |member| {
-        is_tool(&member.name) || is_repeated(member) || member.name == "workspace-hack"
-    })
-}
-
-fn build_selected(tree: &Tree) -> Result<Vec<Program>, String> {
+fn build_programs(tree: &Tree) -> Result<Vec<Program>, String> {
     let members = metadata::members(tree)?;
-    let mut programs = programs::build(tree, &selection(&members))?;
-    for (_, name, filters) in PARTLY_REPEATED {
+    let mut programs = programs::build_unoptimised(tree, &packages::tools(&members), &["relay"])?;
+    for (name, filters) in WITH_NAT_TRAVERSAL {
         let program = programs.iter_mut().find(|program| program.name() == name);
         program.ok_or_else(|| format!("there is no test program `{name}`"))?.tests = Tests::Matching(filters);
     }
-    // The product's other integration tests have run already.
+    // The operator's other integration tests have run already.
     programs.retain(|program| {
         let is_repeated = matches!(program.tests, Tests::Matching(_)) || program.source.starts_with("src");
         let is_new = |member: &Member| is_tool(&member.name) || is_repeated;
@@ -67,50 +58,44 @@ fn build_selected(tree: &Tree) -> Result<Vec<Program>, String> {
     Ok(programs)
 }
 
-/// Returns the names of the test programs that only tools have. Cargo selects test programs by
-/// name, and builds a package's binaries with them.
-fn tool_programs(members: &[Member]) -> BTreeSet<&str> {
-    let programs_of = |tools: bool| -> BTreeSet<&str> {
-        let selected = members.iter().filter(|member| is_tool(&member.name) == tools);
-        selected.flat_map(|member| &member.test_programs).map(String::as_str).collect()
-    };
-    &programs_of(true) - &programs_of(false)
-}
-
-/// Builds as much as possible without replacing a program that the product's tests may be running.
-pub(crate) fn build_tools(tree: &Tree) -> Report {
-    use_idle_time();
-    let build = || {
-        let members = metadata::members(tree)?;
-        let mut selection = selection(&members);
-        selection.extend(tool_programs(&members).iter().map(|name| format!("--test={name}")));
-        programs::build(tree, &selection)
-    };
-    Report::of(build())
-}
-
-/// Builds the remaining binaries and test programs.
 pub(crate) fn build(tree: &Tree) -> Report {
-    Report::of(BUILT.get(|| build_selected(tree)))
+    use_idle_time();
+    Report::of(built(tree))
+}
+
+/// Returns the test programs, and builds them first if no step has done so.
+pub(super) fn built(tree: &Tree) -> Result<Vec<Program>, String> {
+    BUILT.get(|| build_programs(tree))
 }
 
 /// Runs all tests except the timing-sensitive ones.
 pub(crate) fn run(tree: &Tree) -> Report {
-    selected(tree, "tests", CONCURRENCY, |program| !TIMING_SENSITIVE.contains(&program.name().as_str()))
+    let select = || {
+        let mut programs = built(tree)?;
+        programs.retain(|program| !is_timing_sensitive(program));
+        if tree.is_tested("outvote-cli") {
+            let (name, filters) = WITH_TOOLS;
+            let program = product_tests::built(tree)?.into_iter().find(|program| program.name() == name);
+            let program = program.ok_or_else(|| format!("there is no test program `{name}`"))?;
+            programs.push(Program { tests: Tests::Matching(filters), ..program });
+        }
+        Ok(programs)
+    };
+    run_selected(tree, "tests", CONCURRENCY, select())
 }
 
 /// Runs the timing-sensitive tests.
 pub(crate) fn measuring(tree: &Tree) -> Report {
-    selected(tree, "measuring", 1, |program| TIMING_SENSITIVE.contains(&program.name().as_str()))
+    let programs = built(tree).map(|programs| programs.into_iter().filter(is_timing_sensitive).collect());
+    run_selected(tree, "measuring", 1, programs)
 }
 
-fn selected(tree: &Tree, part: &str, at_once: usize, is_wanted: impl Fn(&Program) -> bool) -> Report {
+fn is_timing_sensitive(program: &Program) -> bool {
+    TIMING_SENSITIVE.contains(&program.name().as_str())
+}
+
+fn run_selected(tree: &Tree, part: &str, at_once: usize, programs: Result<Vec<Program>, String>) -> Report {
     // These programs share the machine or measure time, so they get only one thread per core.
     let concurrency = Concurrency { programs: at_once, threads: programs::cores() };
-    match BUILT.get(|| build_selected(tree)) {
-        Ok(programs) => {
-            run_programs(tree, part, programs.into_iter().filter(is_wanted).collect(), concurrency)
-        }
-        Err(reason) => Report::one_failed(reason),
-    }
+    programs.map_or_else(Report::one_failed, |programs| run_programs(tree, part, programs, concurrency))
 }

@@ -85,7 +85,7 @@ fn count(tests: WebTests) -> Report {
     }
     let skipped: Vec<Ignored> =
         tests.skipped.into_iter().map(|name| Ignored { name, reason: String::new() }).collect();
-    Report { passed: tests.passed, ..not_run(&skipped, is_ci()) }
+    Report { passed: tests.passed, times: tests.times, ..not_run(&skipped, is_ci()) }
 }
 
 /// Runs npm in the repository's root, whose scripts cover all workspaces.
@@ -154,10 +154,9 @@ pub(crate) fn tests(tree: &Tree) -> Report {
         Err(reason) if is_ci() => return Report::one_failed(reason),
         outcome => outcome.err(),
     };
-    // The JavaScript client's tests also start the tutorial's program and an example.
-    let built = super::tool_tests::build(tree);
-    if !built.is_good() {
-        return built;
+    // The JavaScript client's tests also start the tutorial's program, which is one of the tools.
+    if let Err(reason) = super::product_tests::built(tree).and_then(|_| super::tool_tests::built(tree)) {
+        return Report::one_failed(reason);
     }
     let list = tree.target().join(RESULTS);
     // What an earlier run left there; that there was none is fine.

@@ -36,10 +36,10 @@ fn only_the_changed_parts_add_steps() {
     assert_eq!(steps(&["apps/chat/docs/using.md"]), ["readme", "clippy"]);
     assert_eq!(steps(&["docs/bft.md"]), ["readme", "page", "clippy"]);
     assert_eq!(steps(&["crates/client/client/src/lib.rs"]), ["readme", "product", "slow", "clippy"]);
-    assert_eq!(steps(&["xtask/src/lib.rs"]), ["readme", "build", "tests", "clippy", "measuring"]);
+    assert_eq!(steps(&["xtask/src/lib.rs"]), ["readme", "tools", "tests", "clippy", "measuring"]);
     assert_eq!(steps(&["examples/tiny-bft/README.md"]), ["readme", "tiny-bft", "clippy"]);
     assert_eq!(
         steps(&["packages/client/src/index.ts"]),
-        ["readme", "page", "units", "build", "clippy", "browser"]
+        ["readme", "page", "units", "product", "tools", "clippy", "browser"]
     );
 }

@@ -21,6 +21,8 @@ mod rule_citations;
 mod runner;
 mod rust_source;
 mod scenario_list;
+mod slowest;
+mod test_compiler;
 mod tidy;
 mod tiers;
 mod tree;

@@ -41,13 +41,13 @@ fn prerequisites_exist_and_include_the_indirect_ones() {
             assert!(after.contains(indirect), "{name} does not wait for {indirect}");
         }
     }
-    assert!(all["clippy"].contains(&"build"));
+    assert!(all["clippy"].contains(&"tools"));
 }
 
 #[test]
 fn only_steps_that_use_idle_time_run_beside_the_real_time_tests() {
     let idle = ["proof", "injection", "clippy", "mistakes"];
-    let long = [&idle[..], &["crates", "tools", "build", "page", "units", "tests", "examples"]].concat();
+    let long = [&idle[..], &["crates", "tools", "page", "units", "tests", "examples"]].concat();
     for (can_use_idle_time, expected) in [(true, &idle[..]), (false, &[])] {
         let earlier = prerequisites(can_use_idle_time);
         let beside = |step: &str| -> Vec<&str> {

@@ -3,7 +3,7 @@
 
 use std::fs;
 use std::process::ExitCode;
-use xtask::{Steps, Tree, main_with, prerequisites, requires_coverage, run};
+use xtask::{CargoTest, Steps, Tree, main_with, prerequisites, requires_coverage, run};
 
 fn run_step(tree: &Tree, step: &str) -> (bool, String) {
     let mut out = Vec::new();
@@ -132,9 +132,12 @@ fn the_checks_finish_and_report_only_after_cargo_test_has_finished() {
     let tree = Tree::at(folder.path());
     let marker = folder.path().join("marker");
     fs::write(&marker, "").expect("the marker");
+    let output = folder.path().join("output");
+    fs::write(&output, "test a::is_slow ... ok <12.345s>\n").expect("the output");
+    let beside = CargoTest { marker: &marker, output: &output };
     let mut out = Vec::new();
     std::thread::scope(|scope| {
-        let checks = scope.spawn(|| run(&tree, Steps::Only("rules,units"), Some(&marker), &mut out));
+        let checks = scope.spawn(|| run(&tree, Steps::Only("rules,units"), Some(beside), &mut out));
         // A run of the same steps without the marker finishes in the meantime.
         let other_output = run_step(&tree, "rules,units").1;
         let has_finished_early = checks.is_finished();
@@ -145,6 +148,7 @@ fn the_checks_finish_and_report_only_after_cargo_test_has_finished() {
     });
     let text = String::from_utf8(out).expect("text");
     assert!(text.contains("dependencies are missing") && text.contains("rules.md is missing"), "{text}");
+    assert!(text.contains("12.3 s   readme     a::is_slow\n"), "{text}");
 }
 
 #[test]

@@ -87,8 +87,16 @@ fn a_unit_test_belongs_in_a_test_module_and_is_checked_like_other_tests() {
 }
 
 #[test]
-fn a_library_must_not_switch_off_its_unit_tests() {
-    assert_eq!(sources::manifest("[lints]\nworkspace = true\n[lib]\ntest = false\n").len(), 1);
+fn a_crate_with_unit_tests_must_not_switch_them_off() {
+    let problems = |source: &str, manifest: &str| {
+        let read = |path: &str| (path == "crates/x/Cargo.toml").then(|| manifest.to_owned());
+        xtask::tidy::unit_tests::switched_off("crates/x/src/log.rs", source, read).len()
+    };
+    let tested = "#[cfg(test)]\nmod tests {\n    #[test]\n    fn it_holds() {}\n}\n";
+    assert_eq!(problems(tested, "[lib]\ntest = false\n"), 1);
+    assert_eq!(problems(tested, "[[bin]]\ntest = false\n"), 1);
+    assert_eq!(problems(tested, "[lib]\ndoctest = false\n[[bin]]\ntest = false\n"), 0);
+    assert_eq!(problems("// A #[cfg(test)] in a comment.\nfn append() {}\n", "[lib]\ntest = false\n"), 0);
 }
 
 #[test]

@@ -1,19 +1,24 @@
 //! Tests parsing the reports of the web app's test runners.
 
-use xtask::{WebTests, browser_results, spec_results};
+use std::time::Duration;
+use xtask::{TestTime, WebTests, browser_results, spec_results};
 
 #[test]
 fn the_spec_reporter_is_read() {
     let text = "✔ numbers keep their digits (1.25ms)\n✖ text (with brackets) is text (3ms)\n﹣ later (0.1ms) # SKIP\nℹ tests 3\n";
-    assert_eq!(spec_results(text), WebTests { passed: 1, skipped: vec!["later".to_owned()] });
+    let times =
+        vec![TestTime { name: "numbers keep their digits".into(), duration: Duration::from_micros(1250) }];
+    assert_eq!(spec_results(text), WebTests { passed: 1, skipped: vec!["later".to_owned()], times });
 }
 
 #[test]
 fn playwrights_report_is_read_with_its_nested_suites() {
-    let report = r#"{"suites": [{"specs": [{"title": "one", "ok": true, "file": "a.spec.ts", "tests": [{"status": "expected"}]}],
+    let report = r#"{"suites": [{"specs": [{"title": "one", "ok": true, "file": "a.spec.ts",
+            "tests": [{"status": "expected", "results": [{"duration": 2500}]}]}],
         "suites": [{"specs": [
             {"title": "two", "ok": false, "file": "a.spec.ts", "tests": [{"status": "unexpected"}]},
             {"title": "three", "ok": true, "file": "a.spec.ts", "tests": [{"status": "skipped"}]}]}]}]}"#;
-    assert_eq!(browser_results(report), WebTests { passed: 1, skipped: vec!["three".to_owned()] });
+    let times = vec![TestTime { name: "a.spec.ts: one".into(), duration: Duration::from_millis(2500) }];
+    assert_eq!(browser_results(report), WebTests { passed: 1, skipped: vec!["three".to_owned()], times });
     assert_eq!(browser_results("no JSON"), WebTests::default());
 }

@@ -55,8 +55,7 @@ pub fn page(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     [leftovers(text), bindings::packed(text)].concat()
 }
 
-/// Checks that a crate inherits the workspace's lints, which forbid unsafe code among other things,
-/// and that its unit tests run.
+/// Checks that a crate inherits the workspace's lints, which forbid unsafe code among other things.
 #[must_use]
 pub fn manifest(text: &str) -> Vec<String> {
     let table = text.parse::<toml::Table>().unwrap_or_default();
@@ -67,9 +66,6 @@ pub fn manifest(text: &str) -> Vec<String> {
     let has_cargo_lints = table.get("lints").is_some_and(|lints| lints.get("cargo").is_some());
     if flag("lints", "workspace") != Some(true) && !has_cargo_lints {
         found.push("1: add `[lints]` with `workspace = true`".to_owned());
-    }
-    if flag("lib", "test") == Some(false) {
-        found.push("1: remove `test = false` from `[lib]`, because it silently skips unit tests".to_owned());
     }
     found
 }
