@@ -18,7 +18,8 @@ use std::{env, fs};
 const INNER_WRAPPER: &str = "XTASK_INNER_RUSTC_WRAPPER";
 const WRAPPER: &str = "RUSTC_WRAPPER";
 /// The test programs that spend their time computing in their own code, here or in a campaign.
-const OPTIMISED_PROGRAMS: &[&str] = &["admission", "crypto", "promise_stories", "storage"];
+const OPTIMISED_PROGRAMS: &[&str] =
+    &["admission", "app", "crypto", "ledger", "promise_stories", "session", "storage"];
 /// The packages in which that is true of all test programs.
 const OPTIMISED_PACKAGES: &[&str] = &["outvote-protocol", "outvote-schedules", "outvote-sim"];
 /// Level 0 would otherwise turn on the debug assertions, which the release profile leaves off.

@@ -17,7 +17,7 @@ fn libraries_and_programs_keep_their_optimisation() {
 #[test]
 fn only_the_tests_that_compute_keep_their_optimisation() {
     assert!(is_unoptimised("outvote-node", "outvote_node", &["src/lib.rs", "--test"]));
-    assert!(is_unoptimised("outvote-ledger", "ledger", &["tests/ledger/main.rs", "--test"]));
+    assert!(is_unoptimised("outvote-sdk", "typed", &["tests/typed/main.rs", "--test"]));
     assert!(!is_unoptimised("outvote-sim", "world", &["tests/world/main.rs", "--test"]));
     assert!(!is_unoptimised("outvote-crypto", "crypto", &["tests/crypto/main.rs", "--test"]));
 }
