@@ -96,5 +96,5 @@ fn a_restore_that_stops_at_a_dead_setting_continues_once_that_is_corrected() {
     let stopped = stage.run(&restore);
     assert!(stopped.code == 2 && stopped.err.contains("run the command again"), "{stopped:?}");
     fs::write(stage.path("new/config/config.toml"), settings).unwrap();
-    Running::of(stage.command(&restore), &stage, ".").says(&["Contacting the other replicas"]);
+    Running::of(stage.command(&restore), &stage, ".").says(&["cannot connect to a quorum"]);
 }
