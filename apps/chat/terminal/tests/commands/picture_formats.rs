@@ -26,13 +26,13 @@ pub(super) fn heic() -> Vec<u8> {
 }
 
 /// The parts of a file that `chat send --file` would send and report.
-struct Sent {
+pub(super) struct Sent {
     about: Attachment,
-    bytes: Vec<u8>,
-    warning: Option<FileWarning>,
+    pub(super) bytes: Vec<u8>,
+    pub(super) warning: Option<FileWarning>,
 }
 
-fn sent(name: &str, contents: &[u8]) -> Sent {
+pub(super) fn sent(name: &str, contents: &[u8]) -> Sent {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join(name);
     fs::write(&path, contents).unwrap();

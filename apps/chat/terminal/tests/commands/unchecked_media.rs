@@ -1,9 +1,7 @@
 //! Tests that a picture or video is either sent without its location or refused, however it is
 //! made. These tests start no processes.
 
-use outvote_chat_terminal::{FileWarning, OutgoingFile};
-use std::fs;
-use std::io::{Read as _, Seek as _};
+use outvote_chat_terminal::FileWarning;
 
 const JPEG: &[u8] = include_bytes!("../pictures/photo.jpg");
 const WEBP: &[u8] = include_bytes!("../pictures/photo.webp");
@@ -12,14 +10,8 @@ const PLACE: &[u8] = b"+48.2082+016.3738/";
 
 /// Returns the bytes that `chat send --file` would send, or `None` if it would refuse the file.
 fn sent(name: &str, contents: &[u8]) -> Option<Vec<u8>> {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join(name);
-    fs::write(&path, contents).unwrap();
-    let mut file = OutgoingFile::open(&path, false).unwrap();
-    let mut bytes = Vec::new();
-    file.source.rewind().unwrap();
-    file.source.read_to_end(&mut bytes).unwrap();
-    (file.warning != Some(FileWarning::LocationRemains)).then_some(bytes)
+    let file = super::picture_formats::sent(name, contents);
+    (file.warning != Some(FileWarning::LocationRemains)).then_some(file.bytes)
 }
 
 /// Nests `body` in the MP4 boxes of a path such as `moov/udta`, whose letters are Latin-1.
