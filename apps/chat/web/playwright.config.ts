@@ -1,28 +1,30 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { defineConfig } from '@playwright/test';
-import { fullBrowser, headlessShell, launchOptionsFor } from './tests/support/chromium.ts';
+import { headlessShell, testOptionsFor } from './tests/support/chromium.ts';
 
 /** The file from which `cargo xtask check` reads the test results. */
 const results = process.env['OUTVOTE_PAGE_RESULTS'];
-/** The headless shell cannot show notifications or ask for the microphone. */
-const NEED_FULL_BROWSER = [
-  'engines.spec.ts',
-  'media.spec.ts',
-  'night.spec.ts',
-  'people.spec.ts',
-  'push.spec.ts',
-  'service-worker.spec.ts',
-];
+/** Linux keeps this directory in memory. */
+const MEMORY = '/dev/shm';
+const MIN_FREE_BYTES = 4 * 2 ** 30;
 
-const specs = readdirSync('tests/browser').filter((name) => name.endsWith('.spec.ts'));
-const headless = specs.filter((name) => !NEED_FULL_BROWSER.includes(name));
-/** Playwright starts a new worker between files with and without these fixtures. */
-const usesDemo = (name: string) => /support\/(real|lies)\.ts/.test(readFileSync(`tests/browser/${name}`, 'utf8'));
+/**
+ * Moves the temporary files into memory, if there is room. They include the replicas' directories
+ * and Chromium's shared memory, and writing them to a disk only costs time.
+ */
+function keepFilesInMemory(): void {
+  const { bavail = 0, bsize = 0 } = existsSync(MEMORY) ? statfsSync(MEMORY) : {};
+  if (bavail * bsize >= MIN_FREE_BYTES) {
+    const folder = mkdtempSync(`${MEMORY}/outvote-`);
+    process.env['TMPDIR'] = folder;
+    process.on('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+  }
+}
 
-/** A project's files share their workers, because starting one costs seconds of CPU time. */
-function project(names: string[], browser: string | undefined) {
-  return { testMatch: names.map((name) => `**/${name}`), use: { launchOptions: launchOptionsFor(browser) } };
+// The workers load this file too, and inherit the main process's directory.
+if (process.env['TEST_WORKER_INDEX'] === undefined) {
+  keepFilesInMemory();
 }
 
 // The tests' processes exchange thousands of small messages per second. Under Linux's batch policy,
@@ -40,25 +42,17 @@ Error.stackTraceLimit = 15;
 
 export default defineConfig({
   testDir: 'tests/browser',
-  // The last project ends with the parallel tests of `waiting.spec.ts`, which both workers share.
-  projects: [
-    project(NEED_FULL_BROWSER, fullBrowser),
-    project(headless.filter(usesDemo), headlessShell),
-    project(
-      headless.filter((name) => !usesDemo(name)),
-      headlessShell,
-    ),
-  ],
-  // Each worker runs four replicas and several pages, which keep one core busy.
+  // With more workers than cores, tests take longer, and their pages poll for longer.
   workers: 2,
-  fullyParallel: false,
+  // No test depends on another, so a free worker takes the next one from any file.
+  fullyParallel: true,
   forbidOnly: true,
   retries: 0,
   // Generous enough for a busy machine. The web app repeats a lost query only after 15 seconds.
   expect: { timeout: 60_000 },
   // This limit only ends a test that hangs. Slow tests take several minutes on a busy machine.
-  timeout: 300_000,
+  timeout: 600_000,
   reporter: results === undefined ? 'list' : [['list'], ['json', { outputFile: results }]],
   // Animations are rendered in software, and clicks wait for them. Tests of motion turn them on.
-  use: { browserName: 'chromium', reducedMotion: 'reduce' },
+  use: { browserName: 'chromium', reducedMotion: 'reduce', launchOptions: testOptionsFor(headlessShell) },
 });

@@ -3,12 +3,14 @@
  * narrow and wide.
  */
 
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
 import { type TestCluster, makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages, newPage } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
-import { closePages, composer, expectNoProblems, lines, openPage, post, register, texts, title } from '../support/page.ts';
+import { composer, lines, openPage, post, register, texts, title } from '../support/page.ts';
 import { becomeMira, ROOM, tell } from '../support/story.ts';
+import { test } from '../support/test.ts';
 
 let cluster: TestCluster;
 let gateways: Gateways;
@@ -22,12 +24,12 @@ test.beforeEach(async () => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
 for (const colorScheme of ['light', 'dark'] as const) {
   test(`axe-core finds nothing wrong in the ${colorScheme} page, from 320 to 1920 pixels`, async ({ browser }) => {
-    const page = await (await browser.newContext({ colorScheme, reducedMotion: 'reduce' })).newPage();
+    const page = await newPage(browser);
+    await page.emulateMedia({ colorScheme });
     await openPage(page, gateways.url(0));
     expect(await complaints(page)).toEqual([]);
     await tell(gateways);

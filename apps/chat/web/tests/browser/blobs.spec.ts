@@ -3,11 +3,12 @@
 import { randomBytes } from 'node:crypto';
 import { appendFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { ADA, HttpsChat } from '../support/https-chat.ts';
 import { expectStored } from '../support/https.ts';
-import { composer, createRoom, expectNoProblems, lines, openPage, post, register, waiting } from '../support/page.ts';
+import { composer, createRoom, lines, openPage, post, register, waiting } from '../support/page.ts';
 import { gif } from '../support/pictures.ts';
+import { test } from '../support/test.ts';
 import { stretchMediaTimeouts } from '../support/video.ts';
 
 const MIB = 1024 * 1024;
@@ -239,7 +240,6 @@ test('files survive reloads and full quotas, play through the service worker, an
     await test.step('a picture can be sent with its embedded data', () => sendOriginal(page));
     await test.step('an empty file waits for the connection', () => sendOffline(page));
     await test.step('signing out deletes waiting files', () => signOut(page));
-    expectNoProblems();
   } finally {
     await chat.stop();
   }

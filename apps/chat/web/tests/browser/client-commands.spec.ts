@@ -3,10 +3,12 @@
 import { randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { mock } from 'node:test';
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import type * as Package from 'outvote-client';
 import { ApplicationCluster, CLIENT } from '../support/application.ts';
 import { connectIn, note, textsIn } from '../support/client-page.ts';
+import { newPage } from '../support/contexts.ts';
+import { test } from '../support/test.ts';
 
 let cluster: ApplicationCluster;
 const clients: Pick<Package.Client, 'close'>[] = [];
@@ -61,7 +63,7 @@ test('the guide’s recipe makes a second browser the same user', async ({ page,
     return device.evaluateHandle<Package.Client>(`import('/recipe.js').then(({ signIn }) => signIn(${JSON.stringify(code)}))`);
   };
   await (await signIn(page)).evaluate((client) => client.execute({ Join: 'hal' }));
-  const phone = await browser.newPage();
+  const phone = await newPage(browser);
   await expect(signIn(phone, 'mistyped')).rejects.toThrow('64 hexadecimal digits');
   await signIn(phone, await page.evaluate(() => localStorage['account']));
   await expect(signIn(phone, '0'.repeat(64))).rejects.toThrow('already has another account');

@@ -1,11 +1,23 @@
 /** The JavaScript client's key, outbox and stream, across visits and tabs. */
 
 import * as ed25519 from '@noble/ed25519';
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import type * as Package from 'outvote-client';
 import { toHex } from 'outvote-client/encoding';
 import { ALONE, ApplicationCluster } from '../support/application.ts';
 import { connectIn, note, storedIn, textsIn } from '../support/client-page.ts';
+import { newPage } from '../support/contexts.ts';
+import { test as base } from '../support/test.ts';
+
+/** A test that changes the committee gets a cluster of its own. */
+const test = base.extend<{ ownCluster: ApplicationCluster }>({
+  // eslint-disable-next-line no-empty-pattern
+  ownCluster: async ({}, use) => {
+    const own = await ApplicationCluster.start('my-chat', ...ALONE);
+    await use(own);
+    await own.stop();
+  },
+});
 
 let cluster: ApplicationCluster;
 test.beforeAll(async () => void (cluster = await ApplicationCluster.start('my-chat', ...ALONE)));
@@ -148,10 +160,10 @@ test('eight tabs share one stream, which outlives the tab that holds it', async 
   expect(holders.size).toBe(2);
 });
 
-test('a user keeps the key and the unsent commands in a new cluster', async ({ page, browser }) => {
-  const misled = await browser.newPage();
-  const before = await connectIn(page, cluster);
-  const { key } = await connectIn(misled, cluster);
+test('a user keeps the key and the unsent commands in a new cluster', async ({ page, browser, ownCluster }) => {
+  const misled = await newPage(browser);
+  const before = await connectIn(page, ownCluster);
+  const { key } = await connectIn(misled, ownCluster);
   await before.execute({ Join: 'dee' });
   await page.route('**/submit*', (route) => route.abort());
   const sent = note('dee', 'sent');
@@ -160,8 +172,8 @@ test('a user keeps the key and the unsent commands in a new cluster', async ({ p
   await before.start(unsent);
   await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2);
 
-  await cluster.moveToNewCluster();
-  const after = await connectIn(page, cluster);
+  await ownCluster.moveToNewCluster();
+  const after = await connectIn(page, ownCluster);
   await page.unrouteAll();
   expect(after.key).toBe(before.key);
   expect(await after.settled(2)).toEqual([
@@ -171,9 +183,9 @@ test('a user keeps the key and the unsent commands in a new cluster', async ({ p
   expect(textsIn(await after.client.evaluate((client) => client.queryLatest('dee')))).toEqual(['unsent']);
   expect(await storedIn(page, 'outbox')).toEqual([]);
 
-  const describe = async () => (await fetch(`${cluster.url(0)}/api/v1/cluster`)).json();
+  const describe = async () => (await fetch(`${ownCluster.url(0)}/api/v1/cluster`)).json();
   await misled.route('**/cluster', async (route) => route.fulfill({ json: { ...(await describe()), handovers: [] } }));
-  expect((await connectIn(misled, cluster)).key, 'the gateway hides the handover').toBe(key);
+  expect((await connectIn(misled, ownCluster)).key, 'the gateway hides the handover').toBe(key);
   await misled.close();
 
   // The new cluster is given up, and another one starts from the same snapshot.
@@ -181,8 +193,8 @@ test('a user keeps the key and the unsent commands in a new cluster', async ({ p
   await Promise.all([page.waitForRequest('**/submit*'), after.start(sent)]);
   await after.start(unsent);
   await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2);
-  await cluster.moveToNewCluster(true);
-  const last = await connectIn(page, cluster);
+  await ownCluster.moveToNewCluster(true);
+  const last = await connectIn(page, ownCluster);
   await page.unrouteAll();
   expect(await last.settled(2)).toEqual([
     [sent, 'OutcomeUnknownError'],
@@ -190,9 +202,7 @@ test('a user keeps the key and the unsent commands in a new cluster', async ({ p
   ]);
 });
 
-test('a user keeps the key when the page pins a later committee, even offline', async ({ page }) => {
-  const growing = await ApplicationCluster.start('my-chat', ...ALONE);
-  try {
+test('a user keeps the key when the page pins a later committee, even offline', async ({ page, ownCluster: growing }) => {
     await growing.addMember();
     const { key } = await connectIn(page, growing);
     const { config_digest: pin } = await (await fetch(`${growing.url(0)}/api/v1/cluster`)).json();
@@ -205,7 +215,4 @@ test('a user keeps the key when the page pins a later committee, even offline', 
     await page.route('**/api/**', (route) => route.abort());
     const pinned = await connectIn(page, growing, { cluster: pin });
     expect([pinned.key, await pinned.client.evaluate(({ status }) => status)]).toEqual([key, 'offline']);
-  } finally {
-    await growing.stop();
-  }
 });

@@ -9,13 +9,24 @@ import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import type * as Package from 'outvote-client';
 import { ALONE, ApplicationCluster, CLIENT, MODULES, run } from '../support/application.ts';
 import { type DistantGateway, distantGateway } from '../support/distant-gateway.ts';
 import { faultyGateways } from '../support/faulty-gateway.ts';
+import { test as base } from '../support/test.ts';
 
 type Scene = (server: string, user: string, userKey: Uint8Array) => Promise<void>;
+
+/** A test that stops a replica gets a cluster of its own. */
+const test = base.extend<{ ownCluster: ApplicationCluster }>({
+  // eslint-disable-next-line no-empty-pattern
+  ownCluster: async ({}, use) => {
+    const own = await ApplicationCluster.start('my-chat');
+    await use(own);
+    await own.stop();
+  },
+});
 
 let cluster: ApplicationCluster;
 test.beforeAll(async () => void (cluster = await ApplicationCluster.start('my-chat')));
@@ -144,6 +155,13 @@ test('the routes and the client refuse bad input, and say why', async () => {
   const streams = await Promise.all(Array.from({ length: 16 }, () => post('watch', { questions: Array(32).fill('00') })));
   expect(await refusal('watch', { questions: ['00'] })).toMatch(/^429 busy: .*512 watches/);
   await Promise.all(streams.map(({ body }) => body?.cancel()));
+  // Other tests use this replica too, so its watches must be free again.
+  const watchStatus = async () => {
+    const { status, body } = await post('watch', { questions: ['00'] });
+    await body?.cancel();
+    return status;
+  };
+  await expect.poll(watchStatus).toBe(200);
 
   await expect(cluster.connect({ cluster: 'ab'.repeat(32) })).rejects.toThrow('no gateway serves the cluster abab');
   await expect(cluster.connect({ cluster: 'my cluster' })).rejects.toThrow('64 hexadecimal digits');
@@ -228,8 +246,7 @@ test('files stay private, and the client follows a membership change', async () 
   }
 });
 
-// This test comes last, because it stops a replica.
-test('the tutorial’s page chats live, lets a message disappear, and outlives its server', async ({ context }) => {
+test('the tutorial’s page chats live, lets a message disappear, and outlives its server', async ({ context, ownCluster }) => {
   const submit = async (page: Page, fields: Record<string, string>, button: string, status: string) => {
     for (const [name, value] of Object.entries(fields)) {
       await page.fill(`[name=${name}]`, value);
@@ -243,7 +260,7 @@ test('the tutorial’s page chats live, lets a message disappear, and outlives i
     [0, ada, 'ada', 'ben'],
     [1, ben, 'ben', 'ada'],
   ] as const) {
-    await page.goto(cluster.url(id));
+    await page.goto(ownCluster.url(id));
     await expect(page.locator('#status')).toHaveText('Connected.');
     await submit(page, { user }, 'Join', `Welcome, ${user}.`);
     await submit(page, { other }, 'Open', `Talking to ${other}.`);
@@ -263,7 +280,7 @@ test('the tutorial’s page chats live, lets a message disappear, and outlives i
     });
   expect(await ada.evaluate(isExtractable)).toEqual([false]);
 
-  await cluster.kill('replica-0');
+  await ownCluster.kill('replica-0');
   await submit(ada, { text: 'Three are enough.' }, 'Send', 'Sent.');
   for (const page of [ada, ben]) {
     await expect(page.locator('li')).toHaveText(['ada: Three are enough.', 'ada: <b>Hello</b>']);

@@ -1,6 +1,7 @@
 /** The page served by the real program: four replicas in processes of their own. */
 
 import { expect, type Page } from '@playwright/test';
+import { newPage } from '../support/contexts.ts';
 import { Demo } from '../support/demo.ts';
 import { hideTab, noteNotifications } from '../support/hidden.ts';
 import {
@@ -207,8 +208,10 @@ test('older messages load when the user scrolls up', async ({ person }) => {
   const page = await person(0, 'scribe');
   await createRoom(page, 'annals');
   const wanted = Array.from({ length: 60 }, (_, at) => `line ${at}`);
-  for (const text of wanted) {
-    await write(page, text);
+  await post(page, 'line 0');
+  for (const text of wanted.slice(1)) {
+    await page.keyboard.insertText(text);
+    await page.keyboard.press('Enter');
   }
   await expect(texts(page).last()).toHaveText('line 59');
   await expectAnswers(page);
@@ -218,8 +221,11 @@ test('older messages load when the user scrolls up', async ({ person }) => {
   await expect(lines(page, 'line 0')).toBeVisible();
 });
 
-test('an idle page draws nothing, and runs little code', async ({ person, browser }) => {
-  const page = await person(0, 'idler');
+test('an idle page draws nothing, and runs little code', async ({ browser, demo }) => {
+  // The counts cover a whole process, so this page shares its process with no earlier one.
+  const page = await browser.newPage();
+  await openPage(page, demo.url(0));
+  await settleIn(page, 'idler');
   await page.emulateMedia({ reducedMotion: 'no-preference' });
   await post(page, 'silence, please');
   // Where replicas had something to tell meanwhile, as of another leader on a busy machine, the
@@ -271,8 +277,8 @@ for (const [what, signal] of [
     const demo = await Demo.start();
     try {
       const leader = await demo.leader();
-      const orphan = await (await browser.newContext()).newPage();
-      const friend = await (await browser.newContext()).newPage();
+      const orphan = await newPage(browser);
+      const friend = await newPage(browser);
       await openPage(orphan, demo.url(leader.id));
       await register(orphan, 'orphan');
       await openPage(friend, demo.url((leader.id + 1) % 4));
@@ -305,7 +311,7 @@ for (const [what, signal] of [
 
 test('users keep their accounts when the chat moves to new replicas, and a pending message is sent once', async ({ browser }) => {
   const old = await Demo.start();
-  const page = await (await browser.newContext()).newPage();
+  const page = await newPage(browser);
   let next: Demo | null = null;
   try {
     await openPage(page, old.url(0));
@@ -316,7 +322,7 @@ test('users keep their accounts when the chat moves to new replicas, and a pendi
     await expectUnanswered(page, 1);
     const snapshot = `${old.home}.snapshot`;
     await old.run('snapshot', 'save', '--home', old.home, '-o', snapshot);
-    next = await Demo.start({ snapshot, place: old });
+    next = await Demo.start({ from: { snapshot, place: old } });
     await expect(lines(page, 'on the way').locator('[data-check=checked]')).toBeVisible();
     await expect(page.getByRole('button', { name: 'Your profile, Mira' })).toBeVisible();
     await post(page, 'after');

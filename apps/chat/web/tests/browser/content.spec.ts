@@ -2,54 +2,41 @@
  * What people do beside writing: answers, reactions, other texts, deletion and pictures.
  */
 
-import { type Browser, expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { toHex } from 'outvote-client/encoding';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages, newPage } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
-import {
-  act,
-  closePages,
-  composer,
-  createRoom,
-  expectNoProblems,
-  lines,
-  openPage,
-  post,
-  search,
-  texts,
-  title,
-  waiting,
-  write,
-} from '../support/page.ts';
+import { act, composer, createRoom, lines, openPage, post, search, texts, title, waiting, write } from '../support/page.ts';
+import { test as base } from '../support/test.ts';
 
 let gateways: Gateways;
-let other: Page;
 
-async function visitor(browser: Browser, replica: number, name: string): Promise<Page> {
-  const page = await (await browser.newContext()).newPage();
-  await openPage(page, gateways.url(replica));
-  await gateways.register(page, name);
-  return page;
-}
+const test = base.extend<{ other: Page }>({
+  other: async ({ browser }, use) => {
+    const page = await newPage(browser);
+    await openPage(page, gateways.url(1));
+    await gateways.register(page, 'grace');
+    await use(page);
+  },
+});
 
-test.beforeEach(async ({ page, browser }) => {
+test.beforeEach(async ({ page }) => {
   gateways = new Gateways(makeCluster('content'));
   // What was written long ago stays as it is.
   gateways.clockUs = BigInt(Date.now()) * 1_000n;
   await gateways.start();
   await openPage(page, gateways.url(0));
   await gateways.register(page, 'ada');
-  other = await visitor(browser, 1, 'grace');
 });
 
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
-test('a message keeps its buttons when a new message moves it away from a resting mouse', async ({ page }) => {
+test('a message keeps its buttons when a new message moves it away from a resting mouse', async ({ page, other }) => {
   await post(page, 'first');
   await post(other, 'second');
   const first = lines(other, 'first');
@@ -72,7 +59,7 @@ test('a message keeps its buttons when a new message moves it away from a restin
   await expect(other.getByRole('dialog')).toContainText('second');
 });
 
-test('all users see a reply’s quote and a reaction’s count', async ({ page }) => {
+test('all users see a reply’s quote and a reaction’s count', async ({ page, other }) => {
   await post(page, 'who is in?');
   await lines(other, 'who is in?').locator('.words').hover();
   await other.getByRole('button', { name: 'Thumbs up' }).click();
@@ -102,7 +89,7 @@ test('all users see a reply’s quote and a reaction’s count', async ({ page }
   await expect(quote).toHaveText('A deleted message');
 });
 
-test('an edited message keeps its earlier text behind “edited”, and a deleted message is gone', async ({ page }) => {
+test('an edited message keeps its earlier text behind “edited”, and a deleted message is gone', async ({ page, other }) => {
   await post(page, 'at sevn');
   await act(page, 'at sevn', 'Edit');
   await composer(page).press('Enter');
@@ -130,7 +117,7 @@ test('an edited message keeps its earlier text behind “edited”, and a delete
   await expect(texts(other)).toHaveCount(0);
 });
 
-test('a deleted message leaves the room list and the search, also if the web app was closed', async ({ page }) => {
+test('a deleted message leaves the room list and the search, also if the web app was closed', async ({ page, other }) => {
   const expectFound = async (found: number) => {
     await search(other, 'gate');
     await expect(other.getByRole('option')).toHaveCount(found);
@@ -156,13 +143,14 @@ test('a deleted message leaves the room list and the search, also if the web app
 });
 
 test('a mention that an edit adds notifies the user, also in capitals', async ({ page }) => {
+  const grace = await gateways.addUser('grace');
   await post(page, 'can you come?');
   await act(page, 'can you come?', 'Edit');
   await composer(page).fill('can you come, @GRACE?');
   await expect(lines(page, 'can you come')).toBeVisible();
   await page.reload();
   await expect(page.locator('.tray')).toContainText('Edit your message.');
-  await post(other, 'who, me?');
+  await grace('lobby', 'who, me?');
   await expect(lines(page, 'who, me?')).toBeVisible();
   await composer(page).press('Enter');
   await expect(lines(page, 'can you come').locator('.at')).toHaveText('@GRACE');
@@ -170,6 +158,7 @@ test('a mention that an edit adds notifies the user, also in capitals', async ({
 });
 
 test('searches and drafts find a user who never wrote, without sending the typed text', async ({ page }) => {
+  await gateways.addUser('grace');
   const sent: string[] = [];
   page.on('request', (request) => sent.push(request.url() + (request.postData() ?? '')));
   await composer(page).fill('@secret');
@@ -179,7 +168,7 @@ test('searches and drafts find a user who never wrote, without sending the typed
   expect(sent.filter((request) => request.includes(Buffer.from('ecret').toString('hex')))).toEqual([]);
 });
 
-test('typing @ suggests a name, and the mentioned user is notified', async ({ page }) => {
+test('typing @ suggests a name, and the mentioned user is notified', async ({ page, other }) => {
   await post(other, 'hello');
   await expect(lines(page, 'hello')).toBeVisible();
   await composer(page).pressSequentially('ask @gr');
@@ -192,7 +181,7 @@ test('typing @ suggests a name, and the mentioned user is notified', async ({ pa
   await expect(lines(page, 'ask').locator('.at')).toHaveText('@grace');
 });
 
-test('a picture is seen by all in a smaller size; a file is saved', async ({ page }) => {
+test('a picture is seen by all in a smaller size; a file is saved', async ({ page, other }) => {
   const png = await page.evaluate(async () => {
     const canvas = document.createElement('canvas');
     canvas.width = 2_400;
@@ -235,7 +224,7 @@ test('a picture is seen by all in a smaller size; a file is saved', async ({ pag
   await expect(lines(other, '.txt').getByRole('button', { name: /txt/ })).toHaveCount(3);
 });
 
-test('a caption survives a reload during its file’s upload', async ({ page }) => {
+test('a caption survives a reload during its file’s upload', async ({ page, other }) => {
   await post(other, 'which wall?');
   await act(page, 'which wall?', 'Reply');
   await page.route(/submit|unconfirmed/, (route) => route.abort());
@@ -253,21 +242,21 @@ test('a caption survives a reload during its file’s upload', async ({ page }) 
   await expect(composer(page)).toHaveValue('');
 });
 
-test('the Stage and the details stay open when the room changes, and Back leads to the room before', async () => {
-  await post(other, 'hello');
-  await createRoom(other, 'attic');
-  await title(other).click();
-  await expect(other.locator('.panel')).toContainText('attic');
-  await other.locator('.room-row', { hasText: 'Lobby' }).click();
-  await expect(other.locator('.panel')).toContainText('Lobby');
-  await other.getByRole('button', { name: 'Close details' }).click();
-  await expect(other.locator('.panel')).toHaveCount(0);
-  await other.goBack();
-  await expect(title(other)).toHaveText('attic');
+test('the Stage and the details stay open when the room changes, and Back leads to the room before', async ({ page }) => {
+  await post(page, 'hello');
+  await createRoom(page, 'attic');
+  await title(page).click();
+  await expect(page.locator('.panel')).toContainText('attic');
+  await page.locator('.room-row', { hasText: 'Lobby' }).click();
+  await expect(page.locator('.panel')).toContainText('Lobby');
+  await page.getByRole('button', { name: 'Close details' }).click();
+  await expect(page.locator('.panel')).toHaveCount(0);
+  await page.goBack();
+  await expect(title(page)).toHaveText('attic');
 });
 
 // Faults: F-W11
-test('twins always have their tags, and a name that looks like another is refused', async ({ page, browser }) => {
+test('twins always have their tags, and a name that looks like another is refused', async ({ page, other, browser }) => {
   await post(page, 'here is ada');
   // The twin is from before the current rules, and has never written.
   const { names, twins } = gateways.chat;
@@ -276,7 +265,7 @@ test('twins always have their tags, and a name that looks like another is refuse
   twins.push(ada, '07'.repeat(32));
   await other.reload();
   await expect(lines(other, 'here is ada').locator('.by b')).toHaveText(new RegExp(`^ada · ${ada.slice(0, 4)}`));
-  const late = await (await browser.newContext()).newPage();
+  const late = await newPage(browser);
   await openPage(late, gateways.url(2));
   await gateways.invite(late);
   await late.getByRole('textbox', { name: 'Your name' }).fill('  Gr\u0430ce ');
@@ -328,7 +317,6 @@ test('an old quote, a date and the beginning open directly, with later edits and
     [count - 1, encodeContent({ kind: 'text', text: 'remember this?', reply: 1_000, originalTimeUs: null })],
   ]);
   await page.goto('about:blank');
-  await other.close();
   for (let index = 0; index < count; index += 1) {
     const content = contents.get(index);
     const timeUs = 1_000n * BigInt(new Date(2020, 0, index < 3_000 ? 1 : 3).getTime());
@@ -358,7 +346,7 @@ test('an old quote, a date and the beginning open directly, with later edits and
   await expect(lines(page, 'back again')).toBeInViewport();
 });
 
-test('a message says that it waits for disk space, and is sent once there is some', async ({ page }) => {
+test('a message says that it waits for disk space, and is sent once there is some', async ({ page, other }) => {
   const refusal = { status: 507, json: { error: { code: 'disk-full' } } };
   await page.route(/submit|unconfirmed/, (route) => route.fulfill(refusal));
   await write(page, 'is there room?');

@@ -296,6 +296,7 @@ test('a second device is linked with a code, and a lost device is revoked', asyn
 });
 
 test('the code from joining restores a lost phone’s account, also on other machines, and its use is reported', async ({
+  browser,
   cluster,
   visit,
 }) => {
@@ -326,7 +327,9 @@ test('the code from joining restores a lost phone’s account, also on other mac
   await phone.close();
 
   // A recovery that is cut off leaves the code's secret for a day.
-  const cut = await visit(cluster.url(3), TABLET);
+  // A clock stays in its context, so no later test may get this one.
+  const cut = await browser.newPage(TABLET);
+  await openPage(cut, cluster.url(3));
   await cut.route(/submit|unconfirmed/, (route) => route.abort());
   await press(cut, 'Use a recovery code');
   await recover(cut, code);

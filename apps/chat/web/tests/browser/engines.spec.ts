@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { expect, test as base } from '@playwright/test';
+import { expect } from '@playwright/test';
 import type { SavedPage } from '../../src/lib/storage/saved-rooms.ts';
 import { ApplicationCluster } from '../support/application.ts';
 import { Engines, HOST, missingPrograms, Tunnel } from '../support/engines.ts';
@@ -16,6 +16,7 @@ import { freePorts } from '../support/ports.ts';
 import { PrivateCluster } from '../support/private.ts';
 import { inEach, read, write } from '../support/scenes.ts';
 import { foundIn } from '../support/sealed.ts';
+import { test as base } from '../support/test.ts';
 import { encodeFrames, stretchMediaTimeouts, VIDEO, webmOf } from '../support/video.ts';
 import { type Session, until } from '../support/webdriver.ts';
 

@@ -3,14 +3,15 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { Demo } from '../support/demo.ts';
 import { ADA, BEN, HttpsChat, PHONE } from '../support/https-chat.ts';
 import { createCertificate, expectStored, savedText } from '../support/https.ts';
 import { look } from '../support/look.ts';
 import { admit } from '../support/membership.ts';
-import { composer, expectNoProblems, lines, openPage, post, register, waiting, write } from '../support/page.ts';
+import { composer, lines, openPage, post, register, waiting, write } from '../support/page.ts';
 import { PrivateCluster } from '../support/private.ts';
+import { test } from '../support/test.ts';
 
 const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name }).click();
 const dialog = (page: Page) => page.locator('dialog[open]');
@@ -127,17 +128,15 @@ test('a phone stays connected when the machine that served its web app dies, and
     await openPage(page, `${ADA}/#lobby`);
     const moved = await test.step('after the dead machine was replaced, the user moves to another', () => move(page));
     await test.step('a revoked device deletes its offline copy', () => revoke(page, moved));
-    expectNoProblems();
   } finally {
     await chat.stop();
   }
 });
 
-test('the timeline marks the messages that only the founder’s machine witnessed', async ({ browser }) => {
+test('the timeline marks the messages that only the founder’s machine witnessed', async ({ page }) => {
   const cluster = await PrivateCluster.start(1);
-  const context = await browser.newContext(PHONE);
   try {
-    const page = await context.newPage();
+    await page.setViewportSize(PHONE.viewport);
     await openPage(page, cluster.links[0] ?? '');
     await register(page, 'Mira');
     await post(page, 'first');
@@ -149,9 +148,8 @@ test('the timeline marks the messages that only the founder’s machine witnesse
     await post(page, 'witnessed');
     await expect(marked).toHaveText([/still alone/]);
     await look(page, 'founder');
-    expectNoProblems();
   } finally {
-    await context.close();
+    await page.close();
     await cluster.stop();
   }
 });

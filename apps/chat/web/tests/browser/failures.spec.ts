@@ -1,23 +1,11 @@
 /** The page while replicas' HTTP sides come and go. */
 
-import { type BrowserContext, expect, type Page, test } from '@playwright/test';
+import { type BrowserContext, expect, type Page } from '@playwright/test';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages, newPage } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
-import {
-  closePages,
-  expectAnswers,
-  expectNoProblems,
-  expectUnanswered,
-  lines,
-  openMachines,
-  openPage,
-  openRoom,
-  post,
-  texts,
-  title,
-  waiting,
-  write,
-} from '../support/page.ts';
+import { expectAnswers, expectUnanswered, lines, openMachines, openPage, openRoom, post, texts, title, waiting, write } from '../support/page.ts';
+import { test } from '../support/test.ts';
 
 let gateways: Gateways;
 
@@ -29,7 +17,6 @@ test.beforeEach(async () => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
 /** From now on no gateway answers a submission, until what this returns is called. */
@@ -47,18 +34,15 @@ function holdAnswers(): () => void {
   return letGo;
 }
 
-test('the web app reports that its replica died, uses another one, and returns later', async ({ page, browser }) => {
+test('the web app reports that its replica died, uses another one, and returns later', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await gateways.register(page, 'ada');
   await post(page, 'before');
-  const other = await (await browser.newContext()).newPage();
-  await openPage(other, gateways.url(2));
-  await gateways.register(other, 'grace');
-  await openRoom(other, 'lobby');
+  const grace = await gateways.addUser('grace');
   await gateways.stopOne(0);
   await post(page, 'after');
   await expect(lines(page, 'after').locator('[data-check=checked]')).toBeVisible();
-  await write(other, 'seen elsewhere');
+  await grace('lobby', 'seen elsewhere');
   await expect(lines(page, 'seen elsewhere')).toBeVisible();
   await expect(page.locator('.slot')).toContainText(
     /is\s+not\s+responding\.\s+You\s+are\s+now\s+connected\s+to\s+machine\s+[123],\s+and\s+no\s+messages\s+are\s+missing\./,
@@ -280,10 +264,8 @@ test('two tabs share one key and never one nonce', async ({ context }) => {
 });
 
 // Faults: F-K03
-test('eight tabs all receive new messages, also after the tab that held the stream is closed', async ({ context, browser }) => {
-  const other = await (await browser.newContext()).newPage();
-  await openPage(other, gateways.url(1));
-  await gateways.register(other, 'grace');
+test('eight tabs all receive new messages, also after the tab that held the stream is closed', async ({ context }) => {
+  const grace = await gateways.addUser('grace');
   const tabs: Page[] = [];
   for (let at = 0; at < 8; at += 1) {
     const tab = await context.newPage();
@@ -295,12 +277,12 @@ test('eight tabs all receive new messages, also after the tab that held the stre
     tabs.push(tab);
   }
   await expect.poll(() => gateways.streams(0)).toBe(1);
-  await post(other, 'hello');
+  await grace('lobby', 'hello');
   for (const tab of tabs) {
     await expect(lines(tab, 'hello').locator('[data-check=checked]')).toBeVisible();
   }
   await tabs[0]?.close();
-  await post(other, 'still there?');
+  await grace('lobby', 'still there?');
   await expect(lines(tabs[7] as Page, 'still there?')).toBeVisible();
   await expect.poll(() => gateways.streams(0)).toBe(1);
 });
@@ -360,11 +342,9 @@ test('a message that may have left the device keeps its nonce when it is deleted
   await expect.poll(isThere).toBe(true);
 });
 
-test('neither a proof nor the first room waits for a silent replica', async ({ page, browser }) => {
-  const other = await (await browser.newContext()).newPage();
-  await openPage(other, gateways.url(1));
-  await gateways.register(other, 'grace');
-  await post(other, 'hello');
+test('neither a proof nor the first room waits for a silent replica', async ({ page }) => {
+  const grace = await gateways.addUser('grace');
+  await grace('lobby', 'hello');
   // Without an end to patience, whoever waits for replica 3 waits for ever.
   await page.addInitScript(() => {
     AbortSignal.timeout = () => new AbortController().signal;
@@ -379,15 +359,16 @@ test('neither a proof nor the first room waits for a silent replica', async ({ p
 });
 
 test('a hung replica is abandoned within two seconds and is not called honest, and the status does not flicker', async ({
-  page,
   browser,
 }) => {
+  // A clock stays in its context, so no later test may get this one.
+  const page = await browser.newPage();
   // With a fixed date, `pauseAt` stops the page's timers and monotonic clock without a jump.
   const date = new Date();
   await page.clock.setFixedTime(date);
   await openPage(page, gateways.url(0));
   await gateways.register(page, 'ada');
-  const other = await (await browser.newContext()).newPage();
+  const other = await newPage(browser);
   await openPage(other, gateways.url(1));
   await gateways.register(other, 'grace');
   await post(page, 'before');

@@ -1,116 +1,44 @@
-/**
- * Read marks, profiles and polls on four real replicas outside the demo. The tests share the chat
- * and its browsers, and each continues where the one before it ended.
- */
+/** Read marks, profiles and polls on four real replicas outside the demo. */
 
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { type Browser, expect, type Page, type Request, test } from '@playwright/test';
+import { expect, type Page, type Request } from '@playwright/test';
 import { toHex, Writer } from 'outvote-client/encoding';
-import { encodeContent } from '../../src/lib/chat/content.ts';
-import { pollTag, pollText } from '../../src/lib/polls/format.ts';
 import { decodeMark, type ReadMark, signMark } from '../../src/lib/read-marks/format.ts';
 import { Client, committeeAt } from '../support/client.ts';
 import type { ReplicaStatus } from '../support/demo.ts';
+import { press, replicasOf, ROOM, row, test } from '../support/friends.ts';
 import { hideTab } from '../support/hidden.ts';
 import { expectCaught } from '../support/lies.ts';
 import { look } from '../support/look.ts';
-import {
-  closePages,
-  composer,
-  createRoom,
-  expectAnswers,
-  expectNoProblems,
-  lines,
-  openPage,
-  openRoom,
-  post,
-  register,
-  search,
-  title,
-} from '../support/page.ts';
+import { composer, expectAnswers, lines, openRoom, post, search, title } from '../support/page.ts';
 import { fromCamera, PLACE } from '../support/pictures.ts';
-import { card, choice, expectCounts, fillPoll, sendPoll, vote } from '../support/polls.ts';
-import { PrivateCluster } from '../support/private.ts';
-import { Busy, Proxies, truthful } from '../support/proxy.ts';
+import { card, choice, expectCounts, sendPoll, vote } from '../support/polls.ts';
+import type { PrivateCluster } from '../support/private.ts';
+import { Busy, type Proxies, truthful } from '../support/proxy.ts';
 import { foundIn } from '../support/sealed.ts';
 
-const PHONE = { width: 390, height: 844 };
-const ROOM = 'Lake trip';
 const LIFT = 'Who needs a lift?';
-const SUPPER = 'What is for supper?';
 
-let cluster: PrivateCluster;
-let proxies: Proxies;
-/** Mia has a laptop and a phone. Tom reaches the replicas through proxies. */
-let mia: Page;
-let phone: Page;
-let tom: Page;
-/** The name of the encrypted room. */
-let encrypted: string;
+/** `support/friends.ts` describes the people. */
+type World = Record<'mia' | 'phone' | 'tom', Page> & {
+  cluster: PrivateCluster;
+  proxies: Proxies;
+  encrypted: string;
+  ada: (...words: string[]) => Promise<string>;
+  lobbyLink: () => Promise<string>;
+};
 
-const ada = (...words: string[]) => cluster.run('chat', ...words, '--home', cluster.home(0));
-const lobbyLink = async (url: string) => `${url}/${new URL((await ada('invite', 'lobby')).split('\n')[0] ?? '').hash}`;
-const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
 const alertOf = (page: Page) => page.getByRole('dialog').getByRole('alert');
 const typing = (page: Page) => page.getByTestId('typing');
 const readers = (page: Page, text: string) => page.locator('li[data-row]', { hasText: text }).locator('.read-faces');
-const row = (page: Page, room: string) => page.locator('.room-row', { hasText: room });
-const replicas = () => ({ url: (id: number) => cluster.url(id), home: join(cluster.folder, 'first') });
-
-async function visit(browser: Browser, url: string, viewport = { width: 1_280, height: 844 }): Promise<Page> {
-  const page = await (await browser.newContext({ viewport })).newPage();
-  await openPage(page, url);
-  return page;
-}
-
-async function linkToRoom(page: Page): Promise<string> {
-  await press(page, 'Invite');
-  const field = page.getByRole('textbox', { name: 'Link' });
-  await expect(field).toHaveValue(/#/);
-  const { hash } = new URL(await field.inputValue());
-  await page.keyboard.press('Escape');
-  return hash;
-}
 
 async function showInfo(page: Page, text: string): Promise<void> {
   await lines(page, text).focus();
   await page.keyboard.press('i');
 }
 
-test.describe.configure({ mode: 'serial' });
-
-test.beforeAll(async ({ browser }) => {
-  cluster = await PrivateCluster.start();
-  proxies = await Proxies.start(replicas());
-  await ada('register', 'Ada');
-  mia = await visit(browser, await lobbyLink(cluster.url(0)));
-  await register(mia, 'Mia');
-  await press(mia, /^Your profile/);
-  await press(mia, 'Link a new device');
-  await expect(mia.locator('.signs')).toHaveText(/^\w{12}$/);
-  phone = await visit(browser, `${cluster.url(1)}/#device=${await mia.locator('.signs').textContent()}`, PHONE);
-  await press(mia, 'Yes, the same number');
-  await expect(phone.getByRole('button', { name: 'Your profile, Mia' })).toBeVisible();
-  await expect(mia.getByRole('dialog', { name: 'Your profile' })).toBeVisible();
-  await mia.keyboard.press('Escape');
-  await createRoom(mia, ROOM, 'invite-only');
-  encrypted = new URL(mia.url()).hash.slice(1);
-  tom = await visit(browser, `${proxies.url(0)}/${await linkToRoom(mia)}`, PHONE);
-  await register(tom, 'Tom');
-  await post(tom, 'I am in');
-});
-
-test.afterEach(() => expectNoProblems());
-
-test.afterAll(async ({ browser }) => {
-  await closePages(browser);
-  proxies.stop();
-  await cluster.stop();
-});
-
 // U28, U32, U34, U35
-test('members of an encrypted room see who types and who has read, on any device', async () => {
+async function showMarks({ mia, phone, tom }: World): Promise<void> {
   await expect(readers(tom, 'I am in')).toHaveAttribute('title', 'Read by Mia');
   await composer(mia).fill('Shall we');
   await expect(typing(tom)).toHaveText('Mia is typing …');
@@ -135,10 +63,10 @@ test('members of an encrypted room see who types and who has read, on any device
   await expect(tom.getByRole('button', { name: 'Save the proof' })).toBeVisible();
   await look(tom, 'read-by');
   await tom.keyboard.press('Escape');
-});
+}
 
 // G83 to G86
-test('a display name and a picture are shown with the unique name, and odd ones are refused', async () => {
+async function setProfile({ cluster, mia, phone, tom }: World): Promise<void> {
   await press(mia, /^Your profile/);
   await press(mia, 'Name and picture');
   const choose = (name: string, mimeType: string, buffer: Buffer) =>
@@ -171,7 +99,7 @@ test('a display name and a picture are shown with the unique name, and odd ones 
   await expect(author.locator('.face img')).toHaveJSProperty('naturalWidth', 256);
   await expect(lines(phone, 'At nine')).toBeVisible();
   await look(tom, 'faces');
-  expect(foundIn(replicas(), ['Wolkenstein', PLACE])).toEqual(['Wolkenstein']);
+  expect(foundIn(replicasOf(cluster), ['Wolkenstein', PLACE])).toEqual(['Wolkenstein']);
 
   await composer(tom).pressSequentially('@wolk');
   await expect(tom.getByRole('option')).toContainText('(@Mia)');
@@ -213,34 +141,10 @@ test('a display name and a picture are shown with the unique name, and odd ones 
   await author.locator('.by .who').click();
   await press(tom, /^Unblock Mia/);
   await expect(author.locator('.face img')).toBeVisible();
-});
-
-// G76, G80
-test('a poll that cannot be opened gets an error that says why', async () => {
-  const expectError = async (error: string) => {
-    await press(tom, 'Send the poll');
-    await expect(alertOf(tom)).toContainText(error);
-  };
-  await fillPoll(tom, { question: '', choices: ['Yes', ''] });
-  await expectError('The poll needs a question.');
-  await tom.getByLabel('Question').fill('Shall we swim?');
-  await expectError('at least two choices');
-  await tom.getByLabel('Choice 2', { exact: true }).fill('No');
-  await tom.getByLabel('Deadline').fill('2020-01-01T12:00');
-  await expectError('The deadline is in the past.');
-  await tom.getByLabel('Deadline').fill(`${new Date().getFullYear() + 2}-06-01T12:00`);
-  await expectError('more than a year away');
-  await look(tom, 'new-poll');
-  for (let count = 2; count <= 12; count += 1) {
-    await press(tom, 'Add a choice');
-  }
-  await expect(alertOf(tom)).toHaveText('A poll can have at most 12 choices.');
-  await expect(tom.getByLabel(/^Choice \d+$/)).toHaveCount(12);
-  await press(tom, 'Cancel');
-});
+}
 
 // G77, G78, G81, G82
-test('an encrypted poll gives its place in the agreed order, and counts a user’s last vote', async () => {
+async function countVotes({ cluster, mia, phone, tom }: World): Promise<void> {
   await sendPoll(mia, { question: LIFT, choices: [['Ada’s car', 1], 'The train'] });
   await vote(card(mia, LIFT), 'Ada’s car');
   await vote(card(tom, LIFT), 'Ada’s car');
@@ -268,7 +172,7 @@ test('an encrypted poll gives its place in the agreed order, and counts a user�
   await post(mia, 'Please vote');
   await expect(lines(tom, 'Please vote').locator('.quote')).toContainText(LIFT);
   await expect(tom.locator('body')).not.toContainText('Update your app');
-  expect(foundIn(replicas(), [LIFT, 'The train'])).toEqual([]);
+  expect(foundIn(replicasOf(cluster), [LIFT, 'The train'])).toEqual([]);
 
   await title(mia).click();
   const receipts: string[] = [];
@@ -279,10 +183,10 @@ test('an encrypted poll gives its place in the agreed order, and counts a user�
   expect(archive).toContain('~ (votes so far) [choice 1: Tom] [choice 2: no votes]');
   expect(archive).not.toContain('Update your app');
   await title(mia).click();
-});
+}
 
 // G81, U33, U35
-test('a gateway that hides a vote, replays an old count or forges a mark is not believed', async () => {
+async function refuseLies({ cluster, proxies, lobbyLink, mia, phone, tom }: World): Promise<void> {
   let stale = '';
   // The page asks a replica last if it was late once, so the others must leave the count to it.
   proxies.filter = ({ route, replica, text }) => {
@@ -340,7 +244,7 @@ test('a gateway that hides a vote, replays an old count or forges a mark is not 
   const [replayed = ''] = genuine;
   const mark = decodeMark(replayed) as ReadMark;
   const { clientDomain } = await committeeAt(cluster.url(0));
-  const { signer } = await Client.register(cluster.url(0), 'Eve', await lobbyLink(cluster.url(0)));
+  const { signer } = await Client.register(cluster.url(0), 'Eve', await lobbyLink());
   const eve = toHex(signer.publicKey);
   const claim = { ...mark, next: 1_000, timeUs: Date.now() * 1_000 };
   const forged = [
@@ -373,10 +277,10 @@ test('a gateway that hides a vote, replays an old count or forges a mark is not 
   await expect(readers(tom, 'And this?')).toHaveCount(0);
   await Promise.all([hideTab(mia, false), hideTab(phone, false)]);
   proxies.filter = truthful;
-});
+}
 
 // U29, U34, U35
-test('at night, marks and typing work, a poll waits, and switching marks off takes effect at once', async () => {
+async function passNight({ cluster, mia, phone, tom }: World): Promise<void> {
   [2, 3].forEach((id) => cluster.signal(id, 'SIGSTOP'));
   await composer(tom).fill('Good night');
   await expect(typing(mia)).toHaveText('Tom is typing …');
@@ -411,10 +315,10 @@ test('at night, marks and typing work, a poll waits, and switching marks off tak
   await expect(lines(phone, 'Breakfast?').locator('.read-faces')).toHaveAttribute('title', 'Read by Tom');
   await expectCounts(card(mia, LIFT), [0, 2]);
   await hideTab(tom, false);
-});
+}
 
 // U29
-test('a device that has switched read marks off follows another that switches them on again', async () => {
+async function switchMarksOn({ ada, mia, phone }: World): Promise<void> {
   // The laptop never sees the profile that says "off".
   let release = (): void => undefined;
   const held = new Promise<void>((resolve) => (release = resolve));
@@ -430,63 +334,10 @@ test('a device that has switched read marks off follows another that switches th
   await expect(mia.getByRole('switch')).toBeChecked();
   await Promise.all([mia.keyboard.press('Escape'), phone.keyboard.press('Escape')]);
   await row(phone, ROOM).click();
-});
-
-// G77, G79
-test('a vote after the deadline is refused, and the saved result is verified offline', async () => {
-  await ada('invite', 'lobby', 'Tom');
-  await Promise.all([openRoom(mia, 'lobby'), openRoom(tom, 'lobby')]);
-  const kim = await Client.register(cluster.url(0), 'Kim', await lobbyLink(cluster.url(0)));
-  // The dialog takes whole minutes, so another client opens a poll that ends sooner.
-  const deadlineUs = (Date.now() + 20_000) * 1_000;
-  const poll = { question: SUPPER, choices: ['Soup', 'Fish'].map((label) => ({ label, places: 0 })), deadlineUs };
-  const stamp = { writtenUs: Date.now() * 1_000, names: { salt: '00'.repeat(16), after: [], quoted: null } };
-  const content = encodeContent({ kind: 'text', text: pollText(poll), reply: null, originalTimeUs: null, ...stamp, poll });
-  let release = (): void => undefined;
-  const held = new Promise<void>((resolve) => (release = resolve));
-  await tom.route(/\/(submit|unconfirmed)$/, async (route) => held.then(() => route.fallback()));
-  await kim.act({ kind: 'post-content', room: 'lobby', notify: [pollTag(poll)], content });
-  await Promise.all([vote(card(mia, SUPPER), 'Fish'), choice(card(tom, SUPPER), 'Soup').click()]);
-
-  await expect(card(tom, SUPPER)).toContainText('Ended ');
-  await expect(card(tom, SUPPER)).not.toContainText('final');
-  await expect(card(tom, SUPPER).getByRole('status')).toHaveText('Your vote counts once it is confirmed.');
-  release();
-  await expect(card(tom, SUPPER).getByRole('status')).toHaveText('The deadline has passed, so your vote was not counted.');
-  await expect(card(tom, SUPPER)).toContainText('The result is final.');
-  await expectCounts(card(tom, SUPPER), [0, 1]);
-  await look(tom, 'poll-closed');
-
-  // The failure is also reported to a user who returns later, and opens another room first.
-  await openRoom(tom, encrypted);
-  await tom.reload();
-  await press(tom, /^Back to the rooms/);
-  await expect(row(tom, 'Lobby').locator('p')).toHaveText('Not sent');
-  await row(tom, 'Lobby').click();
-  const failure = tom.getByTestId('failed-change');
-  await expect(failure.getByRole('status')).toHaveText('Your vote was not counted: the poll’s deadline had passed.');
-  await expect(failure).toBeInViewport({ ratio: 1 });
-  await look(tom, 'failed-vote');
-  await press(tom, 'Dismiss');
-  await expect(failure).toHaveCount(0);
-
-  await choice(card(mia, SUPPER), 'Soup').dispatchEvent('click');
-  await expect(card(mia, SUPPER).getByRole('status')).toContainText('The deadline has passed');
-
-  const [download] = await Promise.all([mia.waitForEvent('download'), press(mia, 'Save the result')]);
-  const saved = test.info().outputPath('result.json');
-  await download.saveAs(saved);
-  expect(JSON.parse(await readFile(saved, 'utf8'))).toMatchObject({
-    format: 'outvote-poll/1',
-    room: 'lobby',
-    entries: { length: 2 },
-  });
-  const report = await cluster.run('receipt', 'verify', saved, '--committee', join(cluster.home(0), 'config/committee.toml'));
-  expect(report).toMatch(/What is for supper\?.*Fish.*Mia/s);
-});
+}
 
 // G83
-test('a display name and a picture can be removed', async () => {
+async function removeProfile({ mia, encrypted, tom }: World): Promise<void> {
   await openRoom(tom, encrypted);
   await expect(tom.locator('.log .named')).not.toHaveCount(0);
   await press(mia, /^Your profile/);
@@ -497,10 +348,10 @@ test('a display name and a picture can be removed', async () => {
   await expect(mia.getByTestId('own-name')).toHaveText('Mia');
   await expect(tom.locator('.named, .face img')).toHaveCount(0);
   await mia.keyboard.press('Escape');
-});
+}
 
 // U28, U34
-test('reading a thousand messages on two devices adds no block', async () => {
+async function readThousand({ cluster, ada, mia, phone, encrypted, tom }: World): Promise<void> {
   await Promise.all([openRoom(mia, encrypted), tom.context().close(), phone.evaluate(() => (location.hash = ''))]);
   const log = test.info().outputPath('log.txt');
   await writeFile(log, Array.from({ length: 1_000 }, (_, at) => `[2024-01-01 12:00:00] <kim> line ${at}\n`).join(''));
@@ -532,4 +383,17 @@ test('reading a thousand messages on two devices adds no block', async () => {
   }
   expect(submitted).toEqual([]);
   expect(await height()).toBe(before);
+}
+
+test('friends use read marks, profiles and polls, on two devices, behind a liar and at night', async ({ cluster, proxies, ada, lobbyLink, mia, phone, encrypted, tom }) => {
+  test.slow();
+  const world = { cluster, proxies, ada, lobbyLink, mia, phone, encrypted, tom };
+  await test.step('members of an encrypted room see who types and who has read, on any device', () => showMarks(world));
+  await test.step('a display name and a picture are shown with the unique name, and odd ones are refused', () => setProfile(world));
+  await test.step('an encrypted poll gives its place in the agreed order, and counts a user’s last vote', () => countVotes(world));
+  await test.step('a gateway that hides a vote, replays an old count or forges a mark is not believed', () => refuseLies(world));
+  await test.step('at night, marks and typing work, a poll waits, and switching marks off takes effect at once', () => passNight(world));
+  await test.step('a device that has switched read marks off follows another that switches them on again', () => switchMarksOn(world));
+  await test.step('a display name and a picture can be removed', () => removeProfile(world));
+  await test.step('reading a thousand messages on two devices adds no block', () => readThousand(world));
 });

@@ -3,24 +3,16 @@
  * is the built one.
  */
 
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { toHex } from 'outvote-client/encoding';
 import type { Member } from 'outvote-client/test-support/protocol';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages } from '../support/contexts.ts';
 import { forged, Gateways, type Shown } from '../support/gateway.ts';
-import {
-  closePages,
-  expectAnswers,
-  expectNoProblems,
-  openMachines,
-  openPage,
-  post,
-  texts,
-  waiting,
-  write,
-} from '../support/page.ts';
+import { expectAnswers, openMachines, openPage, post, texts, waiting, write } from '../support/page.ts';
 import { attest, nonceOf, signChange } from '../support/signed.ts';
+import { test } from '../support/test.ts';
 
 const cluster = makeCluster('hostile');
 let gateways: Gateways;
@@ -33,7 +25,6 @@ test.beforeEach(async () => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
 /** Somebody called ada, in the lobby. */

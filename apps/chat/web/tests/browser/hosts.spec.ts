@@ -18,7 +18,7 @@ test('the web app names who could read an unencrypted private room, and who coul
   const field = mira.getByRole('textbox', { name: 'Link' });
   await expect(field).toHaveValue(/#/);
   const link = await field.inputValue();
-  const noor = await visit(link, { reducedMotion: 'reduce' });
+  const noor = await visit(link);
   await register(noor, 'Noor');
   const look = async (state: string) => {
     expect(await complaints(noor), state).toEqual([]);

@@ -4,6 +4,7 @@ import { expect, type Page } from '@playwright/test';
 import { fromHex } from 'outvote-client/encoding';
 import { readInvitation, writeInvitation } from '../../src/lib/chat/invitation.ts';
 import { complaints } from '../support/axe.ts';
+import { newPage } from '../support/contexts.ts';
 import {
   composer,
   copyBy,
@@ -61,7 +62,7 @@ test('a link admits new and existing users up to its limit, and tells the next u
   expect(await shared.jsonValue()).toEqual([{ url: link }]);
   await host.keyboard.press('Escape');
 
-  const ola = await (await browser.newContext()).newPage();
+  const ola = await newPage(browser);
   await openPage(ola, link);
   await expect(ola.getByRole('heading')).toHaveText('Mira invites you to Thursday climbing');
   await register(ola, 'Ola');
@@ -99,7 +100,7 @@ test('a link admits new and existing users up to its limit, and tells the next u
   await follow(late, link);
   await expect(late.getByRole('dialog')).toContainText('This invitation is used up: ask the sender for a new one.');
   // The one before was given to nobody, and ended when another took its place.
-  const stranger = await (await browser.newContext()).newPage();
+  const stranger = await newPage(browser);
   await openPage(stranger, first);
   await expect(stranger.locator('.invited')).toHaveText('This invitation was withdrawn: ask the sender for a new one.');
   await openPage(stranger, link.slice(0, link.lastIndexOf('-') - 9));
@@ -149,7 +150,7 @@ test('a link names its creator, and can be withdrawn after it was shared', async
   const link = await field.inputValue();
   await expect(dialog.getByRole('button', { name: 'Change' })).toBeVisible();
   await dialog.getByRole('button', { name: 'Copy link' }).click();
-  const stranger = await (await browser.newContext()).newPage();
+  const stranger = await newPage(browser);
   await openPage(stranger, await inTheNameOf(host, 'Tove', link));
   await expect(stranger.getByRole('heading')).toContainText('Jonas invites you');
   // K3: in a sealed room, the link's word on who invites is what proves the readers.

@@ -1,12 +1,14 @@
 /** The visitor's key, in browsers that keep it well, badly, or not at all. */
 
 import * as ed25519 from '@noble/ed25519';
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { toHex } from 'outvote-client/encoding';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages, newPage } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import { closePages, expectNoProblems, lines, openPage, post, register, title, write } from '../support/page.ts';
+import { lines, openPage, post, register, title, write } from '../support/page.ts';
+import { test } from '../support/test.ts';
 
 let gateways: Gateways;
 
@@ -18,7 +20,6 @@ test.beforeEach(async () => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
 test('registering asks the browser for persistent storage', async ({ page }) => {
@@ -239,7 +240,7 @@ test('the database is shared with open tabs of released versions, and of version
 
 test('Safari users see a hint about the home screen, whose icon opens the chat’s bare address', async ({ browser }) => {
   const userAgent = 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X) AppleWebKit/605.1.15 Version/18.1 Safari/604.1';
-  const page = await (await browser.newContext({ userAgent, viewport: { width: 390, height: 760 } })).newPage();
+  const page = await newPage(browser, { userAgent, viewport: { width: 390, height: 760 } });
   await openPage(page, `${gateways.url(0)}/#attic`);
   await gateways.invite(page);
   await expect(page.locator('.hint')).toContainText('Safari signs you out and deletes your key if you do not visit for a week.');

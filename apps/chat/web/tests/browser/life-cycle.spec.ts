@@ -3,9 +3,11 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Browser, expect, type Page, test } from '@playwright/test';
+import { type Browser, expect, type Page } from '@playwright/test';
 import { BoardHost } from '../support/board-host.ts';
+import { newPage } from '../support/contexts.ts';
 import { freePorts } from '../support/ports.ts';
+import { test } from '../support/test.ts';
 
 const GENERATE = 'generate typescript -o web/types.js --committee board-data/config/committee.toml';
 const JOINED = /"event":"joined"/;
@@ -41,7 +43,7 @@ test.afterEach(async () => {
 
 /** Opens the page in a new browser profile. */
 async function openDevice(browser: Browser): Promise<Page> {
-  const page = await browser.newPage();
+  const page = await newPage(browser);
   pages.push(page);
   await page.goto(`http://localhost:${sitePort}`);
   return page;

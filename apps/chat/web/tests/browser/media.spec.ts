@@ -1,14 +1,16 @@
 /** Photos, video, voice messages and sharing, over HTTPS below a path with a real replica. */
 
 import { readFileSync } from 'node:fs';
-import { expect, type Locator, type Page, test } from '@playwright/test';
+import { expect, type Locator, type Page } from '@playwright/test';
+import { fullBrowser, testOptionsFor } from '../support/chromium.ts';
 import { PHONE } from '../support/https-chat.ts';
 import { expectStored } from '../support/https.ts';
 import { look } from '../support/look.ts';
-import { composer, createRoom, expectNoProblems, lines, openPage, openRoom, post, register, waiting } from '../support/page.ts';
+import { composer, createRoom, lines, openPage, openRoom, post, register, waiting } from '../support/page.ts';
 import { fromCamera, PLACE } from '../support/pictures.ts';
 import { PrivateCluster } from '../support/private.ts';
 import { Site, SITE } from '../support/site.ts';
+import { test } from '../support/test.ts';
 import { generateVideo, stretchMediaTimeouts, VIDEO } from '../support/video.ts';
 
 /** Mira's browser has the service worker. Noor's has none, like a browser on plain HTTP. */
@@ -433,7 +435,9 @@ async function signOut({ mira }: World): Promise<void> {
   await hasShare(mira).toBe(false);
 }
 
-test('photos, voice messages, videos and shared items are sent and shown', async ({ launchOptions }) => {
+test('photos, voice messages, videos and shared items are sent and shown', async () => {
+  // The headless shell cannot ask for the microphone.
+  const launchOptions = testOptionsFor(fullBrowser);
   const cluster = await PrivateCluster.start(1);
   const ada = (...words: string[]) => cluster.run('chat', ...words, '--home', cluster.home(0));
   const args = [...(launchOptions.args ?? []), '--use-fake-device-for-media-stream'];
@@ -462,7 +466,6 @@ test('photos, voice messages, videos and shared items are sent and shown', async
       await test.step('a refused upload says why', () => refusals(world));
       await test.step('signing out deletes shared items, and an unsent recording does not stop it', () => signOut(world));
     });
-    expectNoProblems();
   } finally {
     await cluster.stop();
   }

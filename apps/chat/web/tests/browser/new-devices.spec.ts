@@ -5,6 +5,7 @@ import { utf8 } from 'outvote-client/encoding';
 import { directRoom } from '../../src/lib/encryption/digests.ts';
 import { LyingReplicas, QUERY } from '../support/all-lie.ts';
 import { complaints } from '../support/axe.ts';
+import { newPage } from '../support/contexts.ts';
 import { composer, lines, openPage, post } from '../support/page.ts';
 import { test } from '../support/real.ts';
 
@@ -55,7 +56,7 @@ test('a recovered browser writes only in rooms that were confirmed, and reports 
   await chat('ben', 'create', 'Attic');
   await chat('ben', 'invite', 'Attic', 'ada');
 
-  const page = await (await browser.newContext()).newPage();
+  const page = await newPage(browser);
   const replicas = await LyingReplicas.inFrontOf(demo, page);
   const rotations = () => new Set(replicas.operations.filter(([kind]) => kind === ROTATE_KEY).map((one) => one.join())).size;
 

@@ -1,23 +1,13 @@
 /** The installed web app below a path, with a real replica: an offline start, and updates. */
 
-import { type BrowserContext, expect, type Page, test } from '@playwright/test';
+import { type BrowserContext, expect, type Page } from '@playwright/test';
 import { PHONE } from '../support/https-chat.ts';
 import { expectStored, savedText, storedBuilds } from '../support/https.ts';
 import { look } from '../support/look.ts';
-import {
-  composer,
-  expectAnswers,
-  expectNoProblems,
-  openPage,
-  post,
-  register,
-  texts,
-  title,
-  waiting,
-  write,
-} from '../support/page.ts';
+import { composer, expectAnswers, openPage, post, register, texts, title, waiting, write } from '../support/page.ts';
 import { PrivateCluster } from '../support/private.ts';
 import { Site, SITE } from '../support/site.ts';
+import { test } from '../support/test.ts';
 
 /** Mira's phone, the address that its icon opens, and the command-line client of Noor. */
 type World = { site: Site; phone: BrowserContext; icon: string; noor: (...words: string[]) => Promise<string> };
@@ -185,7 +175,6 @@ test('the installed app opens offline, sends what was typed, and updates itself'
       await test.step('an update keeps the key and the draft', () => update(world, page));
       await test.step('signing out deletes the copy and the drafts', () => signOut(page));
     });
-    expectNoProblems();
   } finally {
     await cluster.stop();
   }

@@ -2,6 +2,8 @@
 
 import { type Browser, expect, type Page } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
+import { fullBrowser, testOptionsFor } from '../support/chromium.ts';
+import { newPage } from '../support/contexts.ts';
 import {
   composer,
   copyBy,
@@ -15,7 +17,16 @@ import {
   title,
   withoutStageNews,
 } from '../support/page.ts';
-import { test } from '../support/real.ts';
+import { test as base } from '../support/real.ts';
+
+/** The headless shell cannot show notifications. */
+const test = base.extend<{ notifyingBrowser: Browser }>({
+  notifyingBrowser: async ({ playwright }, use) => {
+    const browser = await playwright.chromium.launch(testOptionsFor(fullBrowser));
+    await use(browser);
+    await browser.close();
+  },
+});
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, reducedMotion: 'reduce' } as const;
 const dialog = (page: Page) => page.getByRole('dialog');
@@ -119,7 +130,7 @@ test('a guest on a phone sees the inviter and the room’s new name, swipes to r
   await expect(host.locator('.room-row', { hasText: 'Thursday climbing' }).locator('.face')).toHaveText('🧗');
   await expect(lines(host, 'Mira named the room “Thursday climbing”')).toBeVisible();
 
-  const guest = await (await browser.newContext(PHONE)).newPage();
+  const guest = await newPage(browser, PHONE);
   await openPage(guest, link);
   await expect(guest.getByRole('heading')).toHaveText('Mira invites you to attic');
   await guest.getByRole('textbox', { name: 'Your name' }).fill('Mira');
@@ -227,7 +238,7 @@ test('a draft stays in its room through an invitation, a reload and a removal', 
 
 /** A page beside the window in which its owner works, in a browser that is like a phone's. */
 async function beside(browser: Browser, url: string): Promise<Page> {
-  const page = await (await browser.newContext()).newPage();
+  const page = await browser.newPage();
   await page.exposeFunction('allow', () => page.context().grantPermissions(['notifications']));
   await page.addInitScript(() => {
     document.hasFocus = () => false;
@@ -258,11 +269,11 @@ async function beside(browser: Browser, url: string): Promise<Page> {
 }
 
 test('notifications are offered after a message, arrive through a service worker, and close on deletion', async ({
-  browser,
+  notifyingBrowser,
   demo,
   person,
 }) => {
-  const page = await beside(browser, demo.url(0));
+  const page = await beside(notifyingBrowser, demo.url(0));
   await register(page, 'Tove');
   const friend = await person(1, 'Jonas');
   await createRoom(page, 'Hut', 'invite-only');

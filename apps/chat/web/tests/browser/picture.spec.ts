@@ -1,10 +1,12 @@
 /** The sample conversation, which `npm run dev:made-up` serves. */
 
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
-import { closePages, expectNoProblems, lines, openPage } from '../support/page.ts';
+import { lines, openPage } from '../support/page.ts';
 import { becomeMira, ROOM, tell } from '../support/story.ts';
+import { test } from '../support/test.ts';
 
 test('the sample conversation is shown with its rooms and receipts', async ({ browser }) => {
   const cluster = makeCluster('picture', 4, true);
@@ -21,5 +23,4 @@ test('the sample conversation is shown with its rooms and receipts', async ({ br
   await expect(page.locator('.room-row')).toHaveCount(5);
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });

@@ -1,12 +1,14 @@
 /** Pictures in browsers that draw them well, badly or not at all, and an opened picture. */
 
 import { readFileSync } from 'node:fs';
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
-import { closePages, composer, expectNoProblems, lines, openPage } from '../support/page.ts';
+import { composer, lines, openPage } from '../support/page.ts';
 import { fromCamera, gif, HEIC, PLACE } from '../support/pictures.ts';
+import { test } from '../support/test.ts';
 
 let gateways: Gateways;
 
@@ -20,7 +22,6 @@ test.beforeEach(async ({ page }) => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
 /** A photo that lies on its side in the file, and is 400 wide and 600 high when it stands. */

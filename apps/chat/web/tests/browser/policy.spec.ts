@@ -8,8 +8,9 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, type Page } from '@playwright/test';
 import { escapeName } from '../../src/lib/text/escape.ts';
+import { policy } from '../support/built-app.ts';
+import { newPage } from '../support/contexts.ts';
 import type { Demo } from '../support/demo.ts';
-import { policy } from '../support/gateway.ts';
 import { lines, openPage, post, register, write } from '../support/page.ts';
 import { test } from '../support/real.ts';
 
@@ -254,11 +255,12 @@ test('names that look alike or reverse the text direction are told apart by thei
   const keys = new Set<string>();
   let last: Page | null = null;
   for (const [at, name] of names.entries()) {
-    const page = await (await browser.newContext()).newPage();
+    const page = await newPage(browser);
     await openPage(page, demo.url(at % 4));
     await register(page, name);
     await write(page, `I am number ${at}`);
     await expect(lines(page, `I am number ${at}`).locator('[data-check=checked]')).toBeVisible();
+    await last?.close();
     last = page;
   }
   // Their names are compared once all were heard of.

@@ -1,10 +1,11 @@
 /** Four real replicas, and a page whose own one lies where nothing else contradicts it. */
 
 import { EventEmitter, once } from 'node:events';
-import { expect, type Page } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { toHex, Writer } from 'outvote-client/encoding';
 import { encodeQuery, type Query } from '../../src/lib/chat/queries.ts';
 import { Chat, type Shown } from '../support/chat.ts';
+import { Client } from '../support/client.ts';
 import type { Demo } from '../support/demo.ts';
 import { expectCaught, forbid, hex, test, withField, withoutTimeouts } from '../support/lies.ts';
 import { createRoom, openMachines, openPage, post, settleIn, texts } from '../support/page.ts';
@@ -16,25 +17,26 @@ const FALSE = /fake|Deleted|used up|machines lie|machine lies|Waiting for a|New 
 const REPLICAS = [0, 1, 2, 3];
 const UNSIGNED = 'it sent a response that the machines have not signed';
 
-let friend: Page;
-let room: string;
+const ROOM = 'truth';
+
+let friend: Client;
 let expectNothingFalse: () => void;
-let rooms = 0;
+
+const friendPosts = (text: string) => friend.act({ kind: 'post', room: ROOM, text });
 
 /** The reader is in a room with a friend, who wrote its first line. */
-test.beforeEach(async ({ page, person, proxies }) => {
-  room = `truth ${(rooms += 1)}`;
-  friend = await person(1, `friend ${rooms}`);
-  await createRoom(friend, room);
-  await post(friend, 'true one');
+test.beforeEach(async ({ page, demo, proxies }) => {
+  friend = await Client.register(demo.url(1), 'friend');
+  await friend.act({ kind: 'create-room', room: ROOM, access: 'public' });
+  await friendPosts('true one');
   expectNothingFalse = await forbid(page, FALSE);
   // A replica counts as offline only if it fails to respond on this route.
   await withoutTimeouts(
     page,
     REPLICAS.map((id) => `${proxies.url(id)}/api/v1/statements`),
   );
-  await openPage(page, `${proxies.url(0)}/#${room}`);
-  await settleIn(page, `reader ${rooms}`);
+  await openPage(page, `${proxies.url(0)}/#${ROOM}`);
+  await settleIn(page, 'reader');
   await expect(texts(page)).toHaveText('true one');
   await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
 });
@@ -80,8 +82,8 @@ async function allStatements(demo: Demo, { pathname, search }: URL): Promise<str
 /** The answer of a chat in which these entries stand, in hexadecimal. */
 function madeUp(query: Query, ...messages: Partial<Shown>[]): string {
   const chat = new Chat();
-  chat.rooms.set(room, { access: 'public', owner: '', members: new Set(['']), direct: false });
-  const line = { index: 1, sequence: 1, room, author: `friend ${rooms}`, key: 'ab'.repeat(32), text: 'fake', receipt: '' };
+  chat.rooms.set(ROOM, { access: 'public', owner: '', members: new Set(['']), direct: false });
+  const line = { index: 1, sequence: 1, room: ROOM, author: 'friend', key: 'ab'.repeat(32), text: 'fake', receipt: '' };
   chat.messages.push(...messages.map((message) => ({ ...line, ...message })));
   return toHex(answerBytes(new Queries(chat, 2, '', {}).answer(encodeQuery(query))));
 }
@@ -94,15 +96,15 @@ const INVENTIONS: Record<string, Partial<Shown>> = {
 // Faults: F-R20
 for (const [what, invention] of Object.entries(INVENTIONS)) {
   test(`${what} is never shown`, async ({ page, demo, proxies }) => {
-    const query = { kind: 'entries', room, after: 0, limit: 100 } as const;
+    const query = { kind: 'entries', room: ROOM, after: 0, limit: 100 } as const;
     const real = await (await fetch(`${demo.url(0)}/api/v1/answers?question=${toHex(encodeQuery(query))}`)).json();
     const answer = madeUp(query, invention);
     lie(proxies, ({ route, text }) => [route === 'entries' ? withField(text, 'answer', () => answer) : text]);
     await expect.poll(() => proxies.isHeard(0)).toBe(true);
     proxies.send(0, 'entries', [JSON.stringify({ ...real, ...query, answer })]);
-    proxies.send(0, 'room', [JSON.stringify({ room, sequence: 2 ** 50 })]);
+    proxies.send(0, 'room', [JSON.stringify({ room: ROOM, sequence: 2 ** 50 })]);
     await expectCaught(page, 0, UNSIGNED);
-    await post(friend, 'true two');
+    await friendPosts('true two');
     await expect(texts(page)).toHaveText(['true one', 'true two']);
   });
 }
@@ -141,7 +143,7 @@ test('a replica that keeps sending an outdated state is abandoned, also at start
   });
   await page.reload();
   await expect(texts(page)).toHaveText('true one');
-  await post(friend, 'true two');
+  await friendPosts('true two');
   await expect(texts(page)).toHaveText(['true one', 'true two']);
   await expect(page.locator('.slot')).toContainText('now connected to');
   await expectCaught(page, 0, 'it passed off an old status report');
@@ -158,7 +160,7 @@ test('a room list with an invented latest message and missing rooms is rejected'
   lieFirst(proxies, ({ route, text }) => [withField(text, 'answer', (own) => lists[route] ?? own)]);
   await page.reload();
   await expectCaught(page, 0, UNSIGNED);
-  await expect(page.locator('.room-row', { hasText: room })).toContainText('true two');
+  await expect(page.locator('.room-row', { hasText: ROOM })).toContainText('true two');
   await expect(page.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
 });
 
@@ -173,7 +175,7 @@ test('a replica that has lost its network is abandoned, and no message is shown 
     }
     throw new Busy();
   });
-  await post(friend, 'true two');
+  await friendPosts('true two');
   await expect(page.locator('.slot')).toContainText('now connected to');
   await post(page, 'true three');
   await expect(texts(page)).toHaveText(['true one', 'true two', 'true three']);
@@ -183,17 +185,18 @@ test('a replica that has lost its network is abandoned, and no message is shown 
   await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
 });
 
-test('an open invitation is not called used up', async ({ page, proxies }) => {
-  await createRoom(friend, `attic ${rooms}`, 'invite-only');
-  await friend.getByRole('button', { name: 'Invite', exact: true }).click();
-  const field = friend.getByRole('textbox', { name: 'Link' });
+test('an open invitation is not called used up', async ({ page, person, proxies }) => {
+  const host = await person(1, 'host');
+  await createRoom(host, 'attic', 'invite-only');
+  await host.getByRole('button', { name: 'Invite', exact: true }).click();
+  const field = host.getByRole('textbox', { name: 'Link' });
   await expect(field).toHaveValue(/#/);
   // Its state stands behind the answer's number.
   lie(proxies, ({ route, text }) => [
     route === 'invitation' ? withField(text, 'answer', (own) => own.replace(/^(.{10}8e)00/, '$101')) : text,
   ]);
   await page.goto(`${proxies.url(0)}/${new URL(await field.inputValue()).hash}`);
-  await expect(page.getByRole('dialog', { name: `Join attic ${rooms}?` })).toContainText(`friend ${rooms} invites you.`);
+  await expect(page.getByRole('dialog', { name: 'Join attic?' })).toContainText('host invites you.');
 });
 
 test('one reachable replica is enough, and it cannot withhold messages unnoticed', async ({ page, demo, proxies }) => {
@@ -205,13 +208,13 @@ test('one reachable replica is enough, and it cannot withhold messages unnoticed
     return [route === 'statements' ? await allStatements(demo, url) : text];
   };
   await page.reload();
-  await post(friend, 'true two');
+  await friendPosts('true two');
   await expect(texts(page)).toHaveText(['true one', 'true two']);
   await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
   const alone = proxies.filter;
   proxies.filter = (passing) =>
     passing.route === 'live entries' ? [] : passing.route === 'entries' ? Promise.reject(new Busy()) : alone(passing);
-  await post(friend, 'true three');
+  await friendPosts('true three');
   await expect(page.locator('.slot')).toContainText('so some may be missing.');
   proxies.filter = alone;
   await expect(texts(page).last()).toHaveText('true three');

@@ -1,13 +1,15 @@
 /** Web Push with real replicas, a push service on loopback, and a simulated `PushManager`. */
 
 import { join } from 'node:path';
-import { type BrowserContext, expect, type Page, test } from '@playwright/test';
+import { type BrowserContext, expect, type Page } from '@playwright/test';
+import { fullBrowser, testOptionsFor } from '../support/chromium.ts';
 import { hideTab } from '../support/hidden.ts';
 import { ADA, BEN, HttpsChat, PHONE } from '../support/https-chat.ts';
 import { look } from '../support/look.ts';
 import { admit } from '../support/membership.ts';
-import { expectNoProblems, lines, openPage, post, register, title, write } from '../support/page.ts';
+import { lines, openPage, post, register, title, write } from '../support/page.ts';
 import { PushService, PushWorker, type Scope, stubPages } from '../support/push.ts';
+import { test } from '../support/test.ts';
 
 type Command = (...words: string[]) => Promise<string>;
 /** Mira's phone, and the command-line clients of Noor and Kim. */
@@ -327,7 +329,9 @@ async function signOut({ device }: World, page: Page): Promise<void> {
   expect(await device.push()).toMatchObject([CONSTANT]);
 }
 
-test('pushes show verified messages while the web app is closed', async ({ launchOptions }) => {
+test('pushes show verified messages while the web app is closed', async () => {
+  // The headless shell cannot show notifications.
+  const launchOptions = testOptionsFor(fullBrowser);
   const service = await PushService.start();
   const chat = await HttpsChat.start(launchOptions);
   try {
@@ -344,7 +348,6 @@ test('pushes show verified messages while the web app is closed', async ({ launc
     const page = await test.step('the worker follows a membership change, and the page subscribes again', () =>
       afterMembershipChange(world));
     await test.step('signing out ends the subscription', () => signOut(world, page));
-    expectNoProblems();
   } finally {
     await chat.stop();
     service.stop();

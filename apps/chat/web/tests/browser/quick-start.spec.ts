@@ -9,6 +9,9 @@ const DESK = { width: 1280, height: 720 };
 const PHONE = { width: 390, height: 844 };
 const CONTRADICTION = /All four agree|offline|Not responding/i;
 
+// A change of leader adds a block, about which a liar would lie before the test has written.
+test.use({ viewTimeoutMs: 3_000 });
+
 const stage = (page: Page) => page.getByRole('complementary', { name: 'Stage' });
 const caption = (page: Page) => page.locator('.narrator .current');
 const notice = (page: Page) => page.locator('.notice').first();

@@ -1,24 +1,13 @@
 /** Reading and writing in several rooms: what is new, what was begun, and where the page stands. */
 
-import { type Browser, expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { toHex } from 'outvote-client/encoding';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages } from '../support/contexts.ts';
 import { Gateways, type Shown } from '../support/gateway.ts';
-import {
-  closePages,
-  composer,
-  createRoom,
-  expectNoProblems,
-  lines,
-  openPage,
-  openRoom,
-  post,
-  search,
-  texts,
-  title,
-  write,
-} from '../support/page.ts';
+import { composer, createRoom, lines, openPage, openRoom, post, search, texts, title, write } from '../support/page.ts';
+import { test } from '../support/test.ts';
 
 let gateways: Gateways;
 
@@ -27,23 +16,18 @@ test.beforeEach(async ({ page }) => {
   await gateways.start();
   await openPage(page, gateways.url(0));
   await gateways.register(page, 'ada');
-  await createRoom(page, 'attic');
   await openRoom(page, 'lobby');
 });
 
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
-/** Somebody else, in a browser of their own. */
-async function visitor(browser: Browser, room: string): Promise<Page> {
-  const page = await (await browser.newContext()).newPage();
-  await openPage(page, `${gateways.url(1)}/#${room}`);
-  await gateways.register(page, 'grace');
-  await expect(title(page)).toHaveText(room, { ignoreCase: true });
-  return page;
+/** Creates a second room, and returns to the lobby. */
+async function addAttic(page: Page): Promise<void> {
+  await createRoom(page, 'attic');
+  await openRoom(page, 'lobby');
 }
 
 /** Many lines, which nobody has to type. */
@@ -69,13 +53,11 @@ const scrollTo = (page: Page, top: number) =>
   }, top);
 const left = (page: Page) => page.locator('.log').evaluate((log) => log.scrollHeight - log.scrollTop - log.clientHeight);
 
-test('unread messages in another room are counted until they are seen, and Back opens the previous room', async ({
-  page,
-  browser,
-}) => {
-  const other = await visitor(browser, 'attic');
-  await post(other, 'one');
-  await post(other, 'two');
+test('unread messages in another room are counted until they are seen, and Back opens the previous room', async ({ page }) => {
+  await addAttic(page);
+  const grace = await gateways.addUser('grace');
+  await grace('attic', 'one');
+  await grace('attic', 'two');
   await expect(row(page, 'attic')).toContainText('2 unread');
   await expect(row(page, 'attic')).toContainText('grace: two');
   await expect(page.locator('.room-row').first()).toContainText('attic');
@@ -92,9 +74,10 @@ test('unread messages in another room are counted until they are seen, and Back 
   await expect(row(page, 'attic')).not.toContainText('unread');
 });
 
-test('a message read in one tab is not unread in another', async ({ page, browser }) => {
-  const other = await visitor(browser, 'attic');
-  await post(other, 'one');
+test('a message read in one tab is not unread in another', async ({ page }) => {
+  await addAttic(page);
+  const grace = await gateways.addUser('grace');
+  await grace('attic', 'one');
   await expect(row(page, 'attic')).toContainText('1 unread');
   const tab = await page.context().newPage();
   await openPage(tab, `${gateways.url(0)}/#attic`);
@@ -209,6 +192,7 @@ test('a room whose name looks like a relative path opens', async ({ page }) => {
 });
 
 test('a draft stays in its room, also after a reload', async ({ page }) => {
+  await addAttic(page);
   await composer(page).fill('half a thought');
   await openRoom(page, 'attic');
   await expect(composer(page)).toHaveValue('');
@@ -232,8 +216,8 @@ test('the Enter that ends a composition sends nothing', async ({ page }) => {
   await expect(texts(page)).toHaveText('日本');
 });
 
-test('a user who has scrolled up is told of new messages, and sees their own', async ({ page, browser }) => {
-  const other = await visitor(browser, 'lobby');
+test('a user who has scrolled up is told of new messages, and sees their own', async ({ page }) => {
+  const grace = await gateways.addUser('grace');
   await fill('lobby', 60);
   await expect(lines(page, 'line 59')).toBeVisible();
   // They count as read a moment after they are shown.
@@ -242,7 +226,7 @@ test('a user who has scrolled up is told of new messages, and sees their own', a
   await scrollTo(page, 100);
   await expect.poll(() => left(page)).toBeGreaterThan(100);
   const place = await lines(page).first().boundingBox();
-  await post(other, 'listen');
+  await grace('lobby', 'listen');
   await expect(page.getByRole('button', { name: '1 new' })).toBeVisible();
   expect(await lines(page).first().boundingBox()).toEqual(place);
   await page.getByRole('button', { name: '1 new' }).click();
@@ -254,6 +238,7 @@ test('a user who has scrolled up is told of new messages, and sees their own', a
 });
 
 test('a room with many new messages opens at the first of them', async ({ page }) => {
+  await addAttic(page);
   await fill('attic', 80);
   await expect(row(page, 'attic')).toContainText('unread');
   await row(page, 'attic').click();
@@ -277,6 +262,7 @@ test('a long message shows its beginning first, and its links lead out of the pa
 });
 
 test('a phone shows the room list or the room with a way back, and Enter inserts a line break', async ({ page }) => {
+  await addAttic(page);
   await page.addInitScript(() => {
     const ask = window.matchMedia.bind(window);
     window.matchMedia = (query) => ask(query === '(pointer: coarse)' ? 'all' : query);
@@ -348,6 +334,7 @@ test('in a small window the newest message stays in sight', async ({ page }) => 
 });
 
 test('the search finds rooms, people and loaded messages, and jumps to a result', async ({ page }) => {
+  await addAttic(page);
   await fill('attic', 120);
   await expect(row(page, 'attic')).toContainText('99+ unread');
   await openRoom(page, 'attic');

@@ -1,13 +1,15 @@
 /** Scripts in everything that strangers choose: the page shows text and runs none of it. */
 
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { blocks } from '../../src/lib/chat/markup.ts';
 import { beginning } from '../../src/lib/chat/text.ts';
 import { escapeName } from '../../src/lib/text/escape.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages } from '../support/contexts.ts';
 import { Gateways, type Shown } from '../support/gateway.ts';
-import { closePages, expectNoProblems, openMachines, openPage, openRoom, title } from '../support/page.ts';
+import { openMachines, openPage, openRoom, title } from '../support/page.ts';
 import { payloads, plainPayloads } from '../support/payloads.ts';
+import { test } from '../support/test.ts';
 
 /** Messages that one page shows at once. */
 const BATCH = 1_000;
@@ -24,7 +26,6 @@ test.beforeEach(async () => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
 type Watch = { hits: string[]; breaches: string[] };
@@ -65,6 +66,14 @@ function found(page: Page) {
 
 const NOTHING = { hits: [], breaches: [], made: [], attributes: [] };
 
+/** A payload that calls `alert` has a twin that calls `hit`, so only some of those are left out. */
+function tenThousandPayloads(): string[] {
+  const callsAlert = (payload: string) => Number(payload.includes('alert'));
+  return payloads()
+    .sort((a, b) => callsAlert(a) - callsAlert(b))
+    .slice(0, FEWEST_PAYLOADS);
+}
+
 /** Messages whose author and text are payloads; every replica shows the same. */
 function messagesOf(batch: string[], room: string): Shown[] {
   const at = (index: number) => batch[index % batch.length] ?? '';
@@ -90,12 +99,11 @@ const seen = (text: string) =>
  * the page then shows, all the way up.
  */
 async function show(page: Page, batch: string[]): Promise<string[]> {
+  const messages = messagesOf(batch, 'lobby');
+  const added = batch.filter((name) => name !== 'lobby').map((room) => ({ room, access: 'public', owner: '' }));
   for (const lie of gateways.lies) {
-    lie.messages = () => messagesOf(batch, 'lobby');
-    lie.rooms = (rooms) => [
-      ...rooms,
-      ...batch.filter((name) => name !== 'lobby').map((room) => ({ room, access: 'public', owner: '' })),
-    ];
+    lie.messages = () => messages;
+    lie.rooms = (rooms) => [...rooms, ...added];
   }
   await page.goto('about:blank');
   await page.goto(`${gateways.url(0)}/#lobby`);
@@ -137,8 +145,6 @@ test('payloads run where text is taken for HTML, or the other tests here would p
   expect((await found(page)).made.length).toBeGreaterThan(20);
 });
 
-test.describe.configure({ mode: 'parallel' });
-
 // Faults: F-W01
 for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
   test(`ten thousand payloads in messages, names and rooms are shown as text and run nothing, with the policy and without: part ${part + 1} of ${PARTS}`, async ({
@@ -146,7 +152,7 @@ for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
   }) => {
     // Many messages are in view at once.
     await page.setViewportSize({ width: 1_280, height: 8_000 });
-    const all = payloads();
+    const all = tenThousandPayloads();
     expect(all.length).toBeGreaterThanOrEqual(FEWEST_PAYLOADS);
     await watch(page);
     // A transparent page has the same elements, layout and events, but no pixels to compute.

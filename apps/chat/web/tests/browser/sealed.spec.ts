@@ -6,6 +6,7 @@ import { concat, Writer } from 'outvote-client/encoding';
 import { LyingReplicas, QUERY } from '../support/all-lie.ts';
 import { complaints } from '../support/axe.ts';
 import { Client } from '../support/client.ts';
+import { newPage } from '../support/contexts.ts';
 import {
   act,
   composer,
@@ -56,7 +57,7 @@ async function putOut(page: Page, name: string): Promise<void> {
 
 /** As on plain HTTP in a home network. */
 async function withoutWebCrypto(browser: Browser): Promise<Page> {
-  const page = await (await browser.newContext()).newPage();
+  const page = await newPage(browser);
   await page.addInitScript(() => Reflect.deleteProperty(Crypto.prototype, 'subtle'));
   return page;
 }

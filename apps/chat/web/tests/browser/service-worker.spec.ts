@@ -1,8 +1,10 @@
 /** The service worker's updates and fallbacks, with the built web app below a path over HTTPS. */
 
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
+import { fullBrowser, testOptionsFor } from '../support/chromium.ts';
 import { expectStored, storedBuilds } from '../support/https.ts';
 import { Site, SITE } from '../support/site.ts';
+import { test } from '../support/test.ts';
 
 /** Installs the server's worker, as the web app does, and waits until it is active. */
 function update(page: Page): Promise<void> {
@@ -98,9 +100,9 @@ async function check(page: Page, site: Site): Promise<void> {
   });
 }
 
-test('the service worker stores the web app, updates it safely, and serves it while its server is down', async ({
-  launchOptions,
-}) => {
+test('the service worker stores the web app, updates it safely, and serves it while its server is down', async () => {
+  // The headless shell cannot show notifications.
+  const launchOptions = testOptionsFor(fullBrowser);
   await Site.run(launchOptions, async (site, browser) => {
     const page = await (await browser.newContext({ permissions: ['notifications'] })).newPage();
     await page.goto(SITE);

@@ -12,6 +12,9 @@ import { recording, SCENES } from '../support/traces.ts';
 
 test.use({ reducedMotion: 'no-preference' });
 
+/** A change of leader adds a block, about which a liar would lie before the test has written. */
+const testWithSteadyLeader = test.extend({ viewTimeoutMs: 10_000 });
+
 const DESK = { width: 1440, height: 900 };
 const PHONE = { width: 390, height: 664 };
 
@@ -53,14 +56,14 @@ async function choose(page: Page, machine: Locator, name: string): Promise<void>
   }
   await page.getByRole('menuitem', { name }).click(SOON);
 }
-/** Waits until a lie is in force. The demo refuses a lie while another machine is offline. */
-const beginLie = (page: Page, order: () => Promise<unknown>) =>
-  atNow(page, async () => {
-    if (await page.getByText('Break it yourself:').isVisible()) {
-      await order();
-    }
-    await expect(page.locator('.try')).toContainText(/told.* to lie/, SOON);
+/** Orders a lie once, and waits until it is in force. All machines must be online for that. */
+async function beginLie(page: Page, order: () => Promise<unknown>): Promise<void> {
+  await atNow(page, async () => {
+    await expect(page.getByText('Break it yourself:')).toBeVisible(SOON);
+    await order();
   });
+  await atNow(page, () => expect(page.locator('.try')).toContainText(/told.* to lie/, SOON));
+}
 /** A lie plays by itself, unless a change of leaders is playing. It is then offered. */
 const inNews = (page: Page, act: () => Promise<unknown>) =>
   expect(async () => {
@@ -157,9 +160,7 @@ test('a message is replayed in a frame, and a leader’s failure plays although 
   await expectNow(page, 'is back, and has caught up.');
 });
 
-test('lies are shown as they happen, and everybody can keep the chat from starting over', async ({ person, demo }) => {
-  // Others may have come before.
-  await demo.startOver();
+testWithSteadyLeader('lies are shown as they happen, and everybody can keep the chat from starting over', async ({ person }) => {
   const page = await person(0, 'Mira');
   await post(page, 'Hello.');
   await button(page, 'Watch the replay').click();

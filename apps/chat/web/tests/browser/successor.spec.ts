@@ -2,11 +2,12 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
 import { Demo } from '../support/demo.ts';
 import {
   act,
+  allowBlocked,
   composer,
   copyBy,
   createRoom,
@@ -21,6 +22,7 @@ import {
   waiting,
   write,
 } from '../support/page.ts';
+import { test } from '../support/test.ts';
 
 // H39, H40
 test('the user is asked before following each successor, and keeps the name, the keys and removals', async ({ page }) => {
@@ -164,6 +166,8 @@ test('the user is asked before following each successor, and keeps the name, the
     await remove('Ben');
     await write(page, 'safe');
     await expect(texts(page)).toHaveText(['early', 'secret', 'safe']);
+    // The browser has looked for the old replicas, which the successor's policy does not list.
+    allowBlocked([1, 2, 3].map((id) => demo.url(id)));
   } finally {
     await stopSuccessor();
     await demo.stop();

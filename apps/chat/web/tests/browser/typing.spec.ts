@@ -1,20 +1,16 @@
 /** Text as people type it: mentions, the caret, accents, directions and stacked marks. */
 
-import { type Browser, expect, type Locator, type Page, test } from '@playwright/test';
+import { expect, type Locator, type Page } from '@playwright/test';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { complaints } from '../support/axe.ts';
+import { closePages } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import { closePages, composer, expectNoProblems, forgetProblems, lines, openPage, post, search, texts } from '../support/page.ts';
+import { composer, lines, openPage, post, search, texts } from '../support/page.ts';
+import { fillPoll } from '../support/polls.ts';
+import { test } from '../support/test.ts';
 
 let gateways: Gateways;
-
-async function join(browser: Browser, name: string): Promise<void> {
-  const page = await (await browser.newContext()).newPage();
-  await openPage(page, gateways.url(1));
-  await gateways.register(page, name);
-  await page.close();
-}
 
 /** Returns the horizontal position of each of these parts of an element's text. */
 function positions(element: Locator, parts: string[]): Promise<number[]> {
@@ -41,7 +37,6 @@ async function expectLeftToRight(element: Locator, parts: string[]): Promise<voi
 const names = (page: Page) => page.getByRole('listbox', { name: 'People' }).getByRole('option');
 
 test.beforeEach(async ({ page }) => {
-  forgetProblems();
   gateways = new Gateways(makeCluster('typing'));
   gateways.clockUs = BigInt(Date.now()) * 1_000n;
   await gateways.start();
@@ -52,12 +47,11 @@ test.beforeEach(async ({ page }) => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
-test('suggestions never change a complete name, and leave the caret where the user was typing', async ({ page, browser }) => {
-  await join(browser, 'Tomás');
-  await join(browser, 'Tom');
+test('suggestions never change a complete name, and leave the caret where the user was typing', async ({ page }) => {
+  await gateways.addUser('Tomás');
+  await gateways.addUser('Tom');
   const field = composer(page);
   await field.pressSequentially('thanks @Tom');
   await expect(names(page)).toHaveText(['Tom', 'Tomás']);
@@ -91,8 +85,8 @@ test('suggestions never change a complete name, and leave the caret where the us
   await expect(texts(page)).toHaveText(['thanks @Tom', 'hi @Toma', '@Tomás hey, 👍 are you there']);
 });
 
-test('text in any script is laid out, searched and scrolled as its writer expects', async ({ page, browser }) => {
-  await join(browser, 'Tom');
+test('text in any script is laid out, searched and scrolled as its writer expects', async ({ page }) => {
+  await gateways.addUser('Tom');
   const log = page.getByRole('region', { name: /^Messages in/ });
   for (const word of ['first', 'second', 'third']) {
     await post(page, `${word}${'\nline'.repeat(15)}`);
@@ -152,6 +146,33 @@ test('a half-written poll is neither sent by Enter nor lost, until it is cancell
   await page.getByRole('button', { name: 'Cancel' }).click();
   await open();
   await expect(page.getByLabel('Question')).toHaveValue('');
+});
+
+// G76, G80
+test('a poll that cannot be opened gets an error that says why', async ({ page }) => {
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const alert = page.getByRole('dialog').getByRole('alert');
+  await page.setViewportSize({ width: 390, height: 844 });
+  const expectError = async (error: string) => {
+    await press('Send the poll');
+    await expect(alert).toContainText(error);
+  };
+  await fillPoll(page, { question: '', choices: ['Yes', ''] });
+  await expectError('The poll needs a question.');
+  await page.getByLabel('Question').fill('Shall we swim?');
+  await expectError('at least two choices');
+  await page.getByLabel('Choice 2', { exact: true }).fill('No');
+  await page.getByLabel('Deadline').fill('2020-01-01T12:00');
+  await expectError('The deadline is in the past.');
+  await page.getByLabel('Deadline').fill(`${new Date().getFullYear() + 2}-06-01T12:00`);
+  await expectError('more than a year away');
+  await look(page, 'new-poll');
+  for (let count = 2; count <= 12; count += 1) {
+    await press('Add a choice');
+  }
+  await expect(alert).toHaveText('A poll can have at most 12 choices.');
+  await expect(page.getByLabel(/^Choice \d+$/)).toHaveCount(12);
+  await press('Cancel');
 });
 
 test('a tap outside closes a dialog only if nothing was typed in it', async ({ page }) => {

@@ -1,27 +1,16 @@
 /** A message counts as read only once the user could see it, however the room was entered. */
 
-import { expect, type Page, test } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
 import { hideTab, noteNotifications, pressNotification } from '../support/hidden.ts';
 import { look } from '../support/look.ts';
-import {
-  closePages,
-  createRoom,
-  expectNoProblems,
-  forgetProblems,
-  lines,
-  openPage,
-  openRoom,
-  post,
-  search,
-  title,
-} from '../support/page.ts';
+import { createRoom, lines, openPage, openRoom, post, search, title } from '../support/page.ts';
+import { test } from '../support/test.ts';
 
 const COUNT = 9;
 let gateways: Gateways;
-
-test.beforeAll(forgetProblems);
 
 test.beforeEach(async () => {
   gateways = new Gateways(makeCluster('unread'));
@@ -31,7 +20,6 @@ test.beforeEach(async () => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
 const row = (page: Page) => page.locator('.room-row', { hasText: 'Lobby' });

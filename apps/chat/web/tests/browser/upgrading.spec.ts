@@ -1,26 +1,16 @@
 /** The web app in a chat whose rules are older than those under which it writes. */
 
-import { expect, test } from '@playwright/test';
+import { expect } from '@playwright/test';
 import { makeCluster } from 'outvote-client/test-support/cluster';
+import { closePages } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import {
-  closePages,
-  composer,
-  expectNoProblems,
-  forgetProblems,
-  lines,
-  openPage,
-  texts,
-  waiting,
-  write,
-} from '../support/page.ts';
+import { composer, lines, openPage, texts, waiting, write } from '../support/page.ts';
 import { becomeMira, tell } from '../support/story.ts';
+import { test } from '../support/test.ts';
 
 const cluster = makeCluster('upgrading');
 let gateways: Gateways;
-
-test.beforeAll(forgetProblems);
 
 test.beforeEach(async () => {
   gateways = new Gateways(cluster);
@@ -31,7 +21,6 @@ test.beforeEach(async () => {
 test.afterEach(async ({ browser }) => {
   await closePages(browser);
   await gateways.stop();
-  expectNoProblems();
 });
 
 for (const version of [1, 10]) {

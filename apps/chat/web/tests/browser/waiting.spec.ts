@@ -41,9 +41,6 @@ function hurryRetries(): () => void {
   return () => void Object.assign(window, { setTimeout: set });
 }
 
-// Each test has its own replicas, and the suite ends with this file, so both workers share it.
-test.describe.configure({ mode: 'parallel' });
-
 test('a waiting message is cancelled, withdrawn or given up, and the app says which', async ({ cluster, visit }) => {
   const ada = (...words: string[]) => cluster.run('chat', ...words, '--home', cluster.home(0));
   const join = async (id: number, name: string) => {

@@ -24,6 +24,16 @@ export const RELEASED_PORT = 15_400;
 export const run = async (program: string, words: string[], cwd: string) =>
   (await promisify(execFile)(program, words, { cwd })).stdout;
 
+/** The current client, which each process builds once. */
+let builtClient: Promise<Buffer> | undefined;
+
+async function buildClient(folder: string): Promise<Buffer> {
+  // Other workers build at the same time. They share no output, so Vite's lock on the project would
+  // only make one of them fail.
+  await run(resolve(MODULES, '.bin/vite'), ['build', '--bypass-lock', '--outDir', folder], CLIENT);
+  return readFile(join(folder, 'outvote-client.js'));
+}
+
 export class ApplicationCluster {
   readonly folder: string;
   readonly #program: string;
@@ -81,21 +91,13 @@ export class ApplicationCluster {
     return cluster;
   }
 
-  /** Builds the current client, and puts it next to the page. */
-  async installClient(): Promise<void> {
-    // Each cluster gets its own build, because tests run side by side. They share no output, so
-    // Vite's lock on the project would only make one of them fail.
-    await run(resolve(MODULES, '.bin/vite'), ['build', '--bypass-lock', '--outDir', this.path('built')], CLIENT);
-    await copyFile(this.path('built/outvote-client.js'), this.path('web/outvote-client.js'));
-  }
-
   /** Writes the tutorial's page and the modules that it imports. */
   async #writePage(): Promise<void> {
     await cp('../../../examples/tutorial/web', this.path('web'), { recursive: true });
     await copyFile('tests/support/client-scenes.js', this.path('web/scenes.js'));
     await writeFile(this.path('web/scenes.html'), '<!doctype html><script type="module" src="scenes.js"></script>');
     await writeFile(this.path('package.json'), '{"type": "module"}');
-    await this.installClient();
+    await writeFile(this.path('web/outvote-client.js'), await (builtClient ??= buildClient(this.path('built'))));
     await this.run('generate', 'typescript', '-o', 'web/types.js', '--committee', 'net/committee.toml');
   }
 

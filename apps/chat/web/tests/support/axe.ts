@@ -8,9 +8,12 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 
 /** Returns a line for each violation, and one if the page is wider than its window. */
 export async function complaints(page: Page): Promise<string[]> {
-  // The content security policy would block a script tag, but does not apply to `evaluate`.
+  // The content security policy would block a script tag, but does not apply to DevTools.
+  // Unlike `page.evaluate`, this command finds the compiled script of an earlier page again.
   if (!(await page.evaluate(() => 'axe' in globalThis))) {
-    await page.evaluate(AXE);
+    const devTools = await page.context().newCDPSession(page);
+    await devTools.send('Runtime.evaluate', { expression: AXE });
+    await devTools.detach();
   }
   return page.evaluate(async () => {
     type Found = { violations: { id: string; nodes: { html: string }[] }[] };

@@ -60,3 +60,16 @@ export function launchOptionsFor(path: string | undefined): LaunchOptions {
     ],
   };
 }
+
+/** These options would distort a measurement of the web app, so only tests use them. */
+const TEST_ARGUMENTS = [
+  // The tabs of a context share one process, and with it the compiled scripts.
+  '--renderer-process-limit=1',
+  '--disable-site-isolation-trials',
+  '--js-flags=--no-flush-bytecode',
+];
+
+export function testOptionsFor(path: string | undefined): LaunchOptions {
+  const { args = [], ...options } = launchOptionsFor(path);
+  return { ...options, args: [...args, ...TEST_ARGUMENTS] };
+}

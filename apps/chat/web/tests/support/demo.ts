@@ -2,7 +2,7 @@
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { get, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,16 +30,24 @@ export type ReplicaStatus = {
   observer: boolean;
 };
 
+type Options = {
+  /** The demo continues from this snapshot, at the addresses of an earlier demo. */
+  from?: { snapshot: string; place: Demo };
+  viewTimeoutMs?: number | undefined;
+};
+
 export class Demo {
   readonly home: string;
   readonly #port: number;
   readonly #child: ChildProcess;
   #output = '';
 
-  private constructor(home: string, port: number, program: string, more: readonly string[]) {
+  private constructor(home: string, port: number, program: string, { from, viewTimeoutMs }: Options) {
+    const more = from === undefined ? [] : ['--from', from.snapshot];
     this.home = home;
     this.#port = port;
     this.#child = spawn(program, ['demo', '--home', home, '--port', String(port), ...more], {
+      env: { ...process.env, ...(viewTimeoutMs && { OUTVOTE_TIMEOUTS__VIEW_MS: String(viewTimeoutMs) }) },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
@@ -57,12 +65,10 @@ export class Demo {
     return program;
   }
 
-  /** With this snapshot it goes on, where another one was. */
-  static async start(from?: { snapshot: string; place: Demo }): Promise<Demo> {
+  static async start(options: Options = {}): Promise<Demo> {
     const program = Demo.program();
-    const more = from === undefined ? [] : ['--from', from.snapshot];
-    const port = from === undefined ? await freePorts() : from.place.#port;
-    const demo = new Demo(join(await mkdtemp(join(tmpdir(), 'outvote-page-')), 'demo'), port, program, more);
+    const port = options.from === undefined ? await freePorts() : options.from.place.#port;
+    const demo = new Demo(join(await mkdtemp(join(tmpdir(), 'outvote-page-')), 'demo'), port, program, options);
     const deadline = Date.now() + START_MS;
     for (;;) {
       if (await demo.#isReady()) {
@@ -106,36 +112,6 @@ export class Demo {
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
     throw new Error('no replica leads');
-  }
-
-  /** Begins anew if a test has left a liar, or a replica without a vote. */
-  async mend(): Promise<void> {
-    const replicas = await this.replicas().catch(() => []);
-    if (replicas.length !== 4 || replicas.some(({ behaviour, observer }) => behaviour !== 'honest' || observer)) {
-      await this.startOver();
-    }
-  }
-
-  /** With an empty chat, whose Lobby belongs to whoever comes first. */
-  async startOver(): Promise<void> {
-    const cluster = () =>
-      fetch(`${this.url(0)}/api/v1/cluster`)
-        .then((r) => r.json() as Promise<{ cluster: string }>)
-        .catch(() => null);
-    const before = await cluster();
-    // A replica does the same for an owner of the Lobby.
-    await writeFile(join(this.home, '.start-over'), '');
-    const deadline = Date.now() + START_MS;
-    for (;;) {
-      const now = await cluster();
-      if (now !== null && now.cluster !== before?.cluster && (await this.#isReady())) {
-        return;
-      }
-      if (Date.now() > deadline) {
-        throw new Error(`the demo does not begin again; it said:\n${this.#output}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
   }
 
   async #isReady(): Promise<boolean> {

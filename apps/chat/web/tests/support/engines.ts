@@ -8,7 +8,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { delimiter, join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { fullBrowser, launchOptionsFor } from './chromium.ts';
+import { headlessShell, launchOptionsFor } from './chromium.ts';
 import { overHttp, overMarionette, Session, type Transport, until } from './webdriver.ts';
 
 export const HOST = 'chat.test';
@@ -152,13 +152,13 @@ export class Engines {
   #chromium(port: number): Promise<Transport> {
     this.#spawn('chromedriver', [`--port=${port}`]);
     const args = [
-      ...(launchOptionsFor(fullBrowser).args ?? []),
+      ...(launchOptionsFor(headlessShell).args ?? []),
       ...['--headless', '--remote-debugging-pipe', '--window-size=1100,800', '--force-prefers-reduced-motion'],
       ...['--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream', '--ignore-certificate-errors'],
       `--proxy-server=${this.#proxy}`,
       '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
     ];
-    return overHttp(port, { ...CAPABILITIES, 'goog:chromeOptions': { binary: fullBrowser, args } });
+    return overHttp(port, { ...CAPABILITIES, 'goog:chromeOptions': { binary: headlessShell, args } });
   }
 
   async #firefox(port: number): Promise<Transport> {
@@ -182,8 +182,10 @@ export class Engines {
     await mkdir(settings, { recursive: true });
     await writeFile(join(settings, 'settings.ini'), '[Settings]\ngtk-enable-animations=false\ngtk-cursor-blink=false\n');
     // Compositing must stay on. Without it, WebKit can deadlock when it pauses a video to buffer.
-    this.#spawn('WebKitWebDriver', [`--port=${port}`], { DISPLAY: `:${Number(display)}`, NO_AT_BRIDGE: '1' });
-    const args = ['--automation', `--proxy=${this.#proxy}`, '--geometry=1100x800', '--enable-mock-capture-devices=true'];
+    // Painting needs no emulated GPU, however.
+    const variables = { DISPLAY: `:${Number(display)}`, NO_AT_BRIDGE: '1', WEBKIT_SKIA_ENABLE_CPU_RENDERING: '1' };
+    this.#spawn('WebKitWebDriver', [`--port=${port}`], variables);
+    const args = ['--automation', `--proxy=${this.#proxy}`, '--geometry=920x640', '--enable-mock-capture-devices=true'];
     return overHttp(port, { ...CAPABILITIES, 'webkitgtk:browserOptions': { binary: miniBrowser(), args } });
   }
 }

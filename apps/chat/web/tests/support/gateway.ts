@@ -5,12 +5,11 @@
  * program.
  */
 
-import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import * as ed25519 from '@noble/ed25519';
 import type { Page } from '@playwright/test';
-import { areEqual, fromHex, Reader, toHex } from 'outvote-client/encoding';
+import { areEqual, fromHex, Reader, toHex, utf8 } from 'outvote-client/encoding';
 import { type Answer, type OperationPart, signRequest } from 'outvote-client/test-support/protocol';
 import { digest, Kind, readRequestHead, signingBytes, type Statement } from 'outvote-client/verify';
 import { writeInvitation } from '../../src/lib/chat/invitation.ts';
@@ -18,6 +17,7 @@ import { encodeOperation, type Operation } from '../../src/lib/chat/operations.t
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
 import { CURRENT_RULES } from '../../src/lib/chat/source.ts';
 import { BlobReplicas } from './blob-replicas.ts';
+import { policy, sendFile } from './built-app.ts';
 import { register } from './page.ts';
 import { Chat, POSITION, type Shown, timeOf } from './chat.ts';
 import { makeReceipt, type TestCluster, write } from 'outvote-client/test-support/cluster';
@@ -26,12 +26,10 @@ import { freePorts } from './ports.ts';
 import { type Changes, Queries } from './queries.ts';
 import { answerBytes, attest, BINARY, binaryOf, nonceOf, profileOf, signAnswer, signStatement, statementOf } from './signed.ts';
 
-const DIST = '../dist';
 const ALL = [0, 1, 2, 3];
 const STATEMENTS_MS = 500;
 /** The secret key of somebody who writes without a page. */
 const STRANGER = new Uint8Array(32).fill(5);
-const TYPES: Record<string, string> = { js: 'text/javascript', css: 'text/css', svg: 'image/svg+xml', html: 'text/html' };
 
 export type { Shown };
 /**
@@ -70,16 +68,6 @@ function decodeRequest(bytes: Uint8Array, cluster: TestCluster): Entry {
 }
 
 const openFragment = (page: Page, fragment: string) => page.evaluate((hash) => void (location.hash = hash), fragment);
-
-/** What the real replicas send. */
-export function policy(origins: string): string {
-  return (
-    `default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; ` +
-    `media-src 'self' blob:; connect-src 'self' ${origins}; ` +
-    "manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; " +
-    'trusted-types svelte-trusted-html outvote-worker'
-  );
-}
 
 export class Gateways {
   readonly lies: Lie[] = [{}, {}, {}, {}];
@@ -237,6 +225,15 @@ export class Gateways {
     await this.act(STRANGER, { kind: 'post', room, text });
   }
 
+  /** Registers a member of the lobby who has no page. Returns a function that posts as them. */
+  async addUser(name: string): Promise<(room: string, text: string) => Promise<void>> {
+    const secret = digest(utf8(name));
+    await this.act(secret, { kind: 'register', name });
+    const room = 'lobby';
+    await this.act(secret, this.chat.rooms.has(room) ? { kind: 'join', room } : { kind: 'create-room', room, access: 'public' });
+    return (room, text) => this.act(secret, { kind: 'post', room, text });
+  }
+
   /** Somebody with this secret key does this, without a page. */
   async act(secret: Uint8Array, operation: Operation): Promise<void> {
     const sign = (bytes: Uint8Array) => Promise.resolve(signNatively(bytes, secret));
@@ -259,6 +256,7 @@ export class Gateways {
     response.setHeader('access-control-allow-origin', request.headers.origin ?? '*');
     response.setHeader('access-control-allow-headers', 'content-type, authorization');
     response.setHeader('access-control-allow-methods', 'GET, POST, PUT');
+    response.setHeader('access-control-max-age', '600');
     if (this.hasPolicy) {
       response.setHeader('content-security-policy', policy(origins));
     }
@@ -288,9 +286,7 @@ export class Gateways {
     } else if (url.pathname.startsWith('/api/')) {
       this.#json(response, this.#get(id, url));
     } else {
-      const path = url.pathname === '/' ? '/index.html' : url.pathname;
-      response.setHeader('content-type', TYPES[path.split('.').at(-1) ?? ''] ?? 'text/plain');
-      response.end(readFileSync(DIST + path));
+      sendFile(response, url.pathname);
     }
   }
 

@@ -1,6 +1,6 @@
 /** What the browser tests do on the page. */
 
-import { type Browser, expect, type Locator, type Page, type Request } from '@playwright/test';
+import { expect, type Locator, type Page, type Request } from '@playwright/test';
 import { expectHidden, expectNone, expectSome, expectVisible, soon } from './soon.ts';
 
 /** What the browser complained of since the last look. */
@@ -51,23 +51,15 @@ export async function expectBlocked(url: string): Promise<void> {
   problems = problems.filter((problem) => !problem.includes(url));
 }
 
-/** Discards what the pages of an earlier test file in this worker have reported. */
-export function forgetProblems(): void {
-  problems = [];
+/** Accepts that the policy has kept pages from asking these addresses, however often they tried. */
+export function allowBlocked(urls: readonly string[]): void {
+  problems = problems.filter((problem) => !urls.some((url) => problem.includes(`${url}/api/`)));
 }
 
 export function expectNoProblems(): void {
   const found = problems;
   problems = [];
   expect(found).toEqual([]);
-}
-
-/**
- * People go home after a test: pages that stay open go on asking, and the next test's replicas
- * answer them.
- */
-export async function closePages(browser: Browser): Promise<void> {
-  await Promise.all(browser.contexts().map((context) => context.close()));
 }
 
 export const composer = (page: Page): Locator => page.getByRole('textbox', { name: /^Message / });

@@ -26,6 +26,14 @@ const LANE = Number(process.env['TEST_PARALLEL_INDEX'] ?? 0) % LANES;
 /** Two runs rarely begin at the same place. */
 let turn = process.pid;
 
+/**
+ * Makes `freePorts` begin at its first place again. A browser reuses a compiled script only if the
+ * script has the same URL.
+ */
+export function reusePorts(): void {
+  turn = process.pid;
+}
+
 function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();

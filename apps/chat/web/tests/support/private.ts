@@ -7,11 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { type BrowserContextOptions, type Page, test as base } from '@playwright/test';
+import type { BrowserContextOptions, Page } from '@playwright/test';
+import { closePages, newPage } from './contexts.ts';
 import { Demo } from './demo.ts';
-import { closePages, expectNoProblems, openPage } from './page.ts';
+import { openPage } from './page.ts';
 import { freePorts } from './ports.ts';
 import { soon } from './soon.ts';
+import { test as base } from './test.ts';
 
 const START_MS = 120_000;
 
@@ -156,13 +158,12 @@ export const test = base.extend<{ cluster: PrivateCluster; visit: Visit }>({
       await use(cluster);
       await closePages(browser);
       await cluster.stop();
-      expectNoProblems();
     },
     { timeout: START_MS },
   ],
   visit: async ({ browser }, use) => {
     await use(async (url, options) => {
-      const page = await (await browser.newContext(options)).newPage();
+      const page = await newPage(browser, options);
       await openPage(page, url);
       return page;
     });

@@ -7,8 +7,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { buffer } from 'node:stream/consumers';
 import { keysOf } from 'outvote-client/verify';
 import type { TestCluster } from 'outvote-client/test-support/cluster';
+import { policy } from './built-app.ts';
 import type { Demo } from './demo.ts';
-import { policy } from './gateway.ts';
 import { freePorts } from './ports.ts';
 import { allReplicas } from './sealed.ts';
 import { attest, BINARY, binaryOf, type JsonResponse } from './signed.ts';
@@ -136,6 +136,7 @@ export class Proxies {
     response.setHeader('access-control-allow-origin', this.url(0));
     response.setHeader('access-control-allow-headers', 'content-type, authorization');
     response.setHeader('access-control-allow-methods', 'GET, POST, PUT');
+    response.setHeader('access-control-max-age', '600');
     response.setHeader('content-security-policy', policy(ALL.map((id) => this.url(id)).join(' ')));
     if (request.method === 'OPTIONS') {
       response.writeHead(204).end();

@@ -6,7 +6,8 @@
 
 import { expect, type Locator } from '@playwright/test';
 
-const intervals = [30];
+/** Each look costs CPU time, so a long wait looks less often. */
+const intervals = [30, 30, 50, 50, 100];
 
 export const soon = <T>(read: () => T | Promise<T>, message?: string) =>
   expect.poll(read, { intervals, ...(message && { message }) });
