@@ -11,7 +11,7 @@ use crate::testing::Lie;
 use outvote_node::status::ChangeStatus;
 use outvote_node::{MembershipChangeRequest, NodeHandle};
 use outvote_sdk::StateMachine;
-use outvote_types::{Committee, Digest, Mode, PublicKey, Quorum, QuorumError, ReplicaId};
+use outvote_types::{Digest, Mode, PublicKey, Quorum, QuorumError, ReplicaId};
 use std::sync::{Arc, PoisonError};
 
 /// A change of the voters that waits for approvals.
@@ -118,7 +118,7 @@ impl<M: StateMachine> Peer<M> {
     /// unless the peer has a group and is running.
     #[must_use]
     pub fn voters(&self) -> Vec<PublicKey> {
-        let of = |running: Running| voters_in(&running.node.committee().committee, &self.inner.people);
+        let of = |running: Running| self.inner.people.voters(running.node.committee());
         self.running().map(of).unwrap_or_default()
     }
 
@@ -134,7 +134,7 @@ impl<M: StateMachine> Peer<M> {
     /// would remain, or if too many would change.
     pub fn propose(&self, leave: &[PublicKey], join: &[Card]) -> Result<(), PeerError> {
         let node = self.replica()?;
-        let voters = voters_in(&node.committee().committee, &self.inner.people);
+        let voters = self.inner.people.voters(node.committee());
         let joining: Vec<_> = join.iter().map(Card::key).collect();
         if let Some(stranger) = leave.iter().find(|key| !voters.contains(key)) {
             return Err(PeerError::NotAVoter(*stranger));
@@ -204,16 +204,13 @@ impl Inner {
     }
 }
 
-fn voters_in(committee: &Committee, people: &People) -> Vec<PublicKey> {
-    committee.members.iter().map(|member| people.owner(member.link_key)).collect()
-}
-
 /// Returns the open proposals that this peer may approve and has not. It leaves out those that
 /// would give a person two votes, or a vote in the name of a person who has not signed for it.
 pub(super) fn proposals(node: &NodeHandle, people: &People) -> Vec<Proposal> {
-    let committee = &node.committee().committee;
+    let file = node.committee();
+    let committee = &file.committee;
     let Some(me) = node.place() else { return Vec::new() };
-    let voters = voters_in(committee, people);
+    let voters = people.voters(file);
     let describe = |change: &ChangeStatus| {
         let leave: Vec<_> =
             change.leave.iter().map(|id| voters.get(usize::from(*id)).copied()).collect::<Option<_>>()?;

@@ -71,6 +71,16 @@ impl People {
         self.0.borrow().of(&link_key).unwrap_or(link_key)
     }
 
+    /// Returns the owners of a committee's members. A replica installs a committee before
+    /// `on_committee` gets it, so the owner of a new member may have to come from the file.
+    pub(super) fn voters(&self, file: &CommitteeFile) -> Vec<PublicKey> {
+        let owner = |(member, address): (&Member, &String)| {
+            let known = self.member(member.link_key).filter(|owner| *owner != member.link_key);
+            known.unwrap_or_else(|| card::owner(member, address))
+        };
+        file.committee.members.iter().zip(&file.addresses).map(owner).collect()
+    }
+
     /// Returns the owner of a member, unless it had left before this peer joined.
     pub(super) fn member(&self, link_key: PublicKey) -> Option<PublicKey> {
         self.0.borrow().members.get(&link_key).copied()
