@@ -70,4 +70,4 @@ pub use steps::{purity, tests, tidy, versions};
 pub use test_compiler::{added_options, compile_for_cargo};
 pub use tiers::{Tier, suite_commands, tier_of};
 pub use tree::Tree;
-pub use web_tests::{WebTests, browser_results, spec_results};
+pub use web_tests::{WebTests, browser_failures, browser_results, spec_results};

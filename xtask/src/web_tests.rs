@@ -1,5 +1,4 @@
-//! Counts the results in the reports of the web app's two test runners. Failures are not counted,
-//! because a runner's exit status reports them, together with its output.
+//! Reads the reports of the web app's two test runners.
 
 use crate::slowest::TestTime;
 use serde_json::Value;
@@ -56,4 +55,16 @@ pub fn browser_results(report: &str) -> WebTests {
         }
     }
     tests
+}
+
+/// Returns the first lines of each failure in the output of Playwright's `list` reporter.
+#[must_use]
+pub fn browser_failures(stdout: &str, max_lines: usize) -> Vec<String> {
+    let is_heading = |line: &str| {
+        let number = line.strip_prefix("  ").and_then(|rest| rest.split_once(") "));
+        number.is_some_and(|(number, _)| number.parse::<u32>().is_ok())
+    };
+    let lines: Vec<&str> = stdout.lines().filter(|line| !line.trim().is_empty()).collect();
+    let blocks = lines.chunk_by(|_, next| !is_heading(next)).filter(|block| is_heading(block[0]));
+    blocks.map(|block| block[..block.len().min(max_lines)].join("\n").trim_start().to_owned()).collect()
 }

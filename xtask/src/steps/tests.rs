@@ -9,7 +9,7 @@ use crate::tree::Tree;
 use std::fs;
 
 /// How many lines of one failed test are shown; the rest is in the log.
-const SHOWN_LINES: usize = 40;
+pub(super) const SHOWN_LINES: usize = 40;
 /// The suffix of the file with a step's full output, in the target directory.
 const LOG: &str = "xtask-tests.log";
 

@@ -1,14 +1,14 @@
 //! Checks the npm workspaces, which are the JavaScript client and the web app, and verifies that
 //! the committed build is up to date. Separate steps run the unit tests and the browser tests.
 
-use super::tests::not_run;
+use super::tests::{SHOWN_LINES, not_run};
 use crate::libtest::Ignored;
 use crate::priority::use_idle_time;
 use crate::process::{capture, command, is_ci, output};
 use crate::report::Report;
 use crate::system_package::{SystemPackage, install_missing};
 use crate::tree::{Tree, walk};
-use crate::web_tests::{WebTests, browser_results, spec_results};
+use crate::web_tests::{WebTests, browser_failures, browser_results, spec_results};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -163,9 +163,12 @@ pub(crate) fn tests(tree: &Tree) -> Report {
     let _ = fs::remove_file(&list);
     let mut tests = npm(tree, &["run", "test:browser"]);
     tests.env(BROWSER_VARIABLE, browser).env("OUTVOTE_BINARY", tree.target().join("release/outvote"));
-    let outcome = output(tests.env(RESULTS_VARIABLE, &list), &failure_of("test:browser"));
+    let tested = capture(tests.env(RESULTS_VARIABLE, &list));
     let mut report = count(browser_results(&fs::read_to_string(&list).unwrap_or_default()));
-    report.failures.extend(outcome.err());
+    report.failures.extend(tested.iter().flat_map(|run| browser_failures(&run.stdout, SHOWN_LINES)));
+    if report.failures.is_empty() {
+        report.failures.extend(tested.and_then(|run| run.stdout_or(&failure_of("test:browser"))).err());
+    }
     report.warnings.extend(missing);
     report
 }

@@ -1,7 +1,7 @@
 //! Tests parsing the reports of the web app's test runners.
 
 use std::time::Duration;
-use xtask::{TestTime, WebTests, browser_results, spec_results};
+use xtask::{TestTime, WebTests, browser_failures, browser_results, spec_results};
 
 #[test]
 fn the_spec_reporter_is_read() {
@@ -21,4 +21,14 @@ fn playwrights_report_is_read_with_its_nested_suites() {
     let times = vec![TestTime { name: "a.spec.ts: one".into(), duration: Duration::from_millis(2500) }];
     assert_eq!(browser_results(report), WebTests { passed: 1, skipped: vec!["three".to_owned()], times });
     assert_eq!(browser_results("no JSON"), WebTests::default());
+}
+
+#[test]
+fn each_failed_browser_test_is_shown_with_the_start_of_its_error() {
+    let text = "  ✘  1 a.spec.ts › one (2s)\n\n  1) a.spec.ts › one\n\n    Error: not visible\n    at a.spec.ts:3\n\n  2) b.spec.ts › two\n";
+    assert_eq!(
+        browser_failures(text, 2),
+        ["1) a.spec.ts › one\n    Error: not visible", "2) b.spec.ts › two"]
+    );
+    assert_eq!(browser_failures("  ✓  1 a.spec.ts › one (two) three (2s)\n", 2), [""; 0]);
 }
