@@ -6,7 +6,7 @@
 import { fromHex, Reader, toHex, Writer } from 'outvote-client/encoding';
 import type { Answer } from 'outvote-client/test-support/protocol';
 import { digest } from 'outvote-client/verify';
-import { decodeContent } from '../../src/lib/chat/content.ts';
+import { BLOB_ID_BYTES, decodeContent } from '../../src/lib/chat/content.ts';
 import { skeletonOf } from '../../src/lib/text/lookalike-names.ts';
 
 export const POSITION = 2;
@@ -41,6 +41,8 @@ export class Chat {
   readonly rooms = new Map<string, Room>();
   /** The users whose names looked alike before the rules refused such names. */
   readonly twins: string[] = [];
+  /** The index of each blob's message, by the blob's ID. */
+  readonly postedBlobs = new Map<string, number>();
 
   /** The index of a room's next message. */
   next(room: string): number {
@@ -96,6 +98,13 @@ export class Chat {
         const notify = reader.list(16, (list) => toHex(list.fixed(32)));
         const content = toHex(reader.blob(MOST));
         const said = decodeContent(content);
+        if (number === 31) {
+          const blob = toHex(reader.fixed(BLOB_ID_BYTES));
+          if (this.postedBlobs.has(blob)) {
+            return refused('blob-posted', 'the file has already been posted');
+          }
+          this.postedBlobs.set(blob, this.next(name));
+        }
         return this.#posted({ ...place, notify, content, text: said.kind === 'text' ? said.text : '' });
       }
       case 30:

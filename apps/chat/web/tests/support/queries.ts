@@ -2,7 +2,7 @@
 
 import { fromHex, Reader, toHex, Writer } from 'outvote-client/encoding';
 import type { Answer } from 'outvote-client/test-support/protocol';
-import { contentOfText, decodeContent } from '../../src/lib/chat/content.ts';
+import { BLOB_ID_BYTES, contentOfText, decodeContent } from '../../src/lib/chat/content.ts';
 import { type Chat, POSITION, type Room, type Shown, timeOf } from './chat.ts';
 
 export type RoomShown = { room: string; access: string; owner: string; members?: number; next_index?: number };
@@ -104,8 +104,11 @@ export class Queries {
         return new Writer().u8(229).u32(0).u64(0n);
       case 232:
         return new Writer().u8(232).list(this.#chat.twins, key);
-      case 31:
-        return new Writer().u8(158).u64(0n).u8(0);
+      case 31: {
+        const index = this.#chat.postedBlobs.get(toHex(reader.fixed(BLOB_ID_BYTES)));
+        const size = new Writer().u8(158).u64(0n);
+        return index === undefined ? size.u8(0) : size.u8(1).u64(BigInt(index));
+      }
       case 32:
         return new Writer()
           .u8(159)
