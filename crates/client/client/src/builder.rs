@@ -222,8 +222,11 @@ impl ClientBuilder {
             CommitteeDiscovery::start(Arc::clone(&committees), follows_changes, on_change);
         let queues = Arc::new(CommandQueues::default());
         let batches = Batches::new(Arc::clone(&queues));
-        tokio::spawn(Driver::new(pool, discovery, batches).run(command_receiver, events, discoveries));
-        let mut client = Client::new(committees, commands, queues, session, timeouts, follows_changes);
+        let driver = Driver::new(pool, discovery, batches);
+        let reachability = driver.reachability.subscribe();
+        tokio::spawn(driver.run(command_receiver, events, discoveries));
+        let mut client =
+            Client::new(committees, commands, queues, session, timeouts, follows_changes, reachability);
         client.signer = identity.as_ref().map(|(signer, _)| Signer::of(signer));
         Ok(Starting { client, identity })
     }

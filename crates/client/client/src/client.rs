@@ -7,16 +7,20 @@ use crate::callers::{QueryIdentity, Signer};
 use crate::command::{Command, Responder, Work};
 use crate::discovery::CommitteeHistory;
 use crate::error::ClientError;
+use crate::reachability::Reachability;
 use crate::submission::{Submission, SubmitResult};
 use outvote_session::{CommitteeFile, Receipt, RequestId, SessionKey, SubmitError};
 use outvote_transport::{Connector, VersionMismatch};
 use outvote_types::{Blob, Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-use tokio::sync::{mpsc, oneshot};
+use std::time::Instant;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::timeout_at;
 
-/// How often a starting client polls the state of its connections.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// A new client waits for a connection until this many round trips have passed, if that is longer
+/// than the configured grace period.
+const GRACE_ROUND_TRIPS: u32 = 4;
 
 /// The state of the client's connection to one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +73,7 @@ pub struct Client {
     pub(crate) follows_changes: bool,
     pub(crate) signer: Option<Signer>,
     pub(crate) query_identity: QueryIdentity,
+    pub(crate) reachability: Arc<AssertUnwindSafe<watch::Receiver<Reachability>>>,
     /// When the client started to connect.
     since: Instant,
 }
@@ -87,6 +92,7 @@ impl Client {
         session: Option<PublicKey>,
         timeouts: Timeouts,
         follows_changes: bool,
+        reachability: watch::Receiver<Reachability>,
     ) -> Self {
         let since = Instant::now();
         Self {
@@ -98,6 +104,7 @@ impl Client {
             follows_changes,
             signer: None,
             query_identity: QueryIdentity::Anonymous,
+            reachability: Arc::new(AssertUnwindSafe(reachability)),
             since,
         }
     }
@@ -111,9 +118,10 @@ impl Client {
         // connects.
         let quorum = || self.committee().committee.quorum();
         let needed = || quorum().map(|quorum| if identity.is_some() { quorum.weak() } else { 1 });
+        let mut changes = self.reachability.0.clone();
         let mut links = self.connections().await?;
         while links.iter().filter(|link| link.up).count() < needed()? && Instant::now() < until {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            let _ = timeout_at(until.into(), changes.changed()).await;
             links = self.connections().await?;
         }
         let reached = links.iter().filter(|link| link.up).count();
@@ -123,7 +131,7 @@ impl Client {
         }
         if let Some((signer, next)) = identity {
             let opening = self.ask(|responder| Command::Open { signer, next, responder });
-            if tokio::time::timeout_at(until.into(), opening).await.is_err() {
+            if timeout_at(until.into(), opening).await.is_err() {
                 let links = self.connections().await?;
                 let reached = links.iter().filter(|link| link.up).count();
                 let needed = quorum()?.quorum();
@@ -201,7 +209,7 @@ impl Client {
             .collect();
         let mut clients = Vec::with_capacity(opening.len());
         for ((session, signer), opened) in opening {
-            let opened = tokio::time::timeout_at(until.into(), opened).await;
+            let opened = timeout_at(until.into(), opened).await;
             opened.map_err(|_| ClientError::NotReady)?.unwrap_or(Err(ClientError::Closed))?;
             clients.push(Self { session, signer, ..self.clone() });
         }
@@ -390,11 +398,13 @@ impl Client {
         command: impl Fn(Responder<String>) -> Command,
     ) -> Result<String, ClientError> {
         let asking = async {
+            let grace = || self.timeouts.connect_grace.max(self.round_trip() * GRACE_ROUND_TRIPS);
+            let mut changes = self.reachability.0.clone();
             let mut responder = self.ask(&command).await;
             while matches!(responder, Err(ClientError::Unreachable { .. }))
-                && self.since.elapsed() < self.timeouts.connect_grace
+                && let Some(left) = grace().checked_sub(self.since.elapsed())
             {
-                tokio::time::sleep(POLL_INTERVAL).await;
+                let _ = tokio::time::timeout(left, changes.changed()).await;
                 responder = self.ask(&command).await;
             }
             responder

@@ -79,6 +79,7 @@ pub(crate) enum Command {
     },
     QueryLatest {
         query: Vec<u8>,
+        is_eager: bool,
         responder: Responder<QueryResponse>,
     },
     Read {

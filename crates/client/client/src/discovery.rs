@@ -20,6 +20,9 @@ use tokio::sync::mpsc;
 const SEARCH_INTERVAL_US: u64 = 1_000_000;
 /// A liar can trigger searches indefinitely, so the interval between them doubles, up to 16 s.
 const MAX_DOUBLINGS: u32 = 4;
+/// A replica may be offline for weeks, and each search opens a connection to every member. While a
+/// quorum is connected, the interval therefore doubles up to about half an hour.
+const MAX_ABSENT_DOUBLINGS: u32 = 11;
 
 /// The minimum interval between address changes. Each change reopens all connections, and a liar
 /// could announce new addresses continuously. A change that is found too soon is ignored until a
@@ -74,6 +77,8 @@ pub(crate) struct CommitteeDiscovery {
     was_stalled: bool,
     next_search_at: Instant,
     failed_attempts: u32,
+    /// When to search for an absent replica again, and how often that interval has doubled.
+    absent_search: (Instant, u32),
 }
 
 impl CommitteeDiscovery {
@@ -105,14 +110,26 @@ impl CommitteeDiscovery {
                 was_stalled: false,
                 next_search_at: Instant(0),
                 failed_attempts: 0,
+                absent_search: (Instant(0), 0),
             },
             discoveries,
         )
     }
 
-    pub(crate) fn on_broken_link(&self) {
+    pub(crate) fn on_broken_link(&mut self) {
+        self.absent_search = (Instant(0), 0);
         // If the channel is full, a search is already pending.
         let _ = self.search_requests.try_send(true);
+    }
+
+    /// Searches for the new address of a replica that the client can do without.
+    pub(crate) fn look_for_absent(&mut self, now: Instant) {
+        let (due, doublings) = self.absent_search;
+        if now >= due.max(self.next_search_at) {
+            let next = now.plus(SEARCH_INTERVAL_US << doublings);
+            self.absent_search = (next, (doublings + 1).min(MAX_ABSENT_DOUBLINGS));
+            self.suspect_change(now);
+        }
     }
 
     pub(crate) fn suspect_change(&mut self, now: Instant) {
@@ -214,5 +231,6 @@ impl Driver {
         self.discovery.committees = committees;
         self.discovery.next_search_at = now;
         self.discovery.failed_attempts = 0;
+        self.publish_reachability();
     }
 }

@@ -11,6 +11,7 @@ use crate::error::ClientError;
 use crate::heartbeat::{Liveness, Progress};
 use crate::latest_committee::LatestCommittee;
 use crate::link::LinkEvent;
+use crate::reachability::Reachability;
 use crate::send_queue::SendQueue;
 use crate::submission::SubmitResult;
 use crate::waiting_submissions::WaitingSubmissions;
@@ -25,7 +26,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 /// The maximum number of commands, and of events, handled per iteration. Batching them lets
 /// concurrent requests share a message.
@@ -44,6 +45,8 @@ const MAX_SLEEP: Duration = Duration::from_secs(3600);
 #[derive(Default)]
 pub(crate) struct LinkSlot {
     pub(crate) queue: Option<SendQueue>,
+    /// The duration of the first connection's handshake, or zero if that failed.
+    pub(crate) handshake: Duration,
     pub(crate) last_error: Option<String>,
     pub(crate) version_mismatch: Option<VersionMismatch>,
     /// True if a `Watch` message, which subscribes to sessions' results, was dropped because the
@@ -73,6 +76,9 @@ pub(crate) struct Driver {
     pub(crate) subscribers: BTreeMap<u64, (BlockSubscriber, Blocks)>,
     pub(crate) watches: BTreeMap<u64, WatchSlot>,
     pub(crate) last_heartbeat: Instant,
+    /// Whether the time to respond to the last heartbeat is still running.
+    pub(crate) is_heartbeat_open: bool,
+    pub(crate) reachability: watch::Sender<Reachability>,
     /// The keys that this client can prove.
     pub(crate) signers: BTreeMap<PublicKey, SessionKey>,
     busy_warning: BusyWarning,
@@ -99,6 +105,8 @@ impl Driver {
             subscribers: BTreeMap::new(),
             watches: BTreeMap::new(),
             last_heartbeat: Instant(0),
+            is_heartbeat_open: false,
+            reachability: watch::Sender::default(),
             signers: BTreeMap::new(),
             busy_warning: BusyWarning::default(),
             next_id: 0,
@@ -242,8 +250,9 @@ impl Driver {
                 let query = self.pool.query(now, bytes, min_sequence);
                 self.await_response(query, responder);
             }
-            Command::QueryLatest { query: bytes, responder } => {
-                let query = self.pool.query_latest(now, bytes);
+            Command::QueryLatest { query: bytes, is_eager, responder } => {
+                let ask = if is_eager { Pool::query_latest_eagerly } else { Pool::query_latest };
+                let query = ask(&mut self.pool, now, bytes);
                 self.await_response(query, responder);
             }
             Command::Read { query: bytes, is_latest, responder } => {

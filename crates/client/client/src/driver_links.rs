@@ -12,10 +12,11 @@ use outvote_types::{Blob, Instant, ReplicaId, Sequence, encode};
 impl Driver {
     pub(crate) fn on_event(&mut self, now: Instant, event: LinkEvent) {
         match event {
-            LinkEvent::Up(replica, queue) => {
+            LinkEvent::Up(replica, queue, handshake) => {
                 if let Some(slot) = self.links.get_mut(replica.index()) {
                     *slot = LinkSlot {
                         queue: Some(queue),
+                        handshake,
                         last_error: slot.last_error.take(),
                         ..LinkSlot::default()
                     };
@@ -33,6 +34,8 @@ impl Driver {
                     self.on_link(now, replica, false);
                     self.on_listener_lost(now, Some(replica));
                     self.discovery.on_broken_link();
+                } else if self.is_connected_to_quorum() {
+                    self.discovery.look_for_absent(now);
                 } else {
                     self.discovery.suspect_change(now);
                 }
@@ -42,7 +45,12 @@ impl Driver {
         }
     }
 
+    fn is_connected_to_quorum(&self) -> bool {
+        self.links.iter().filter(|link| link.queue.is_some()).count() >= self.pool.keyring().quorum().quorum()
+    }
+
     fn on_link(&mut self, now: Instant, replica: ReplicaId, up: bool) {
+        self.publish_reachability();
         self.pool.on_link(replica, up);
         for (subscriber, _) in self.subscribers.values_mut() {
             subscriber.on_link(now, replica, up);

@@ -4,8 +4,11 @@
 use crate::driver::Driver;
 use outvote_types::{Instant, ReplicaId, ToReplica};
 
-/// The interval between heartbeats in microseconds, which is also the time to respond to one.
-const INTERVAL_US: u64 = 10_000_000;
+/// The interval between heartbeats in microseconds. They are most of an idle client's traffic. Just
+/// below the idle time of TCP's keepalive, they replace its probes instead of adding to them.
+const INTERVAL_US: u64 = 24_000_000;
+/// The time to respond to a heartbeat, in microseconds.
+const RESPONSE_US: u64 = 6_000_000;
 
 /// Whether a replica responds to heartbeats on its current connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,31 +33,42 @@ pub(crate) struct Progress {
 }
 
 impl Driver {
-    /// Returns when the next heartbeats are due. A client without watches sends none.
+    /// Returns when the next heartbeats or their responses are due. A client without watches sends
+    /// none.
     pub(crate) fn heartbeats_due_at(&self) -> Option<Instant> {
-        (!self.watches.is_empty()).then(|| self.last_heartbeat.plus(INTERVAL_US))
+        let wait_us = if self.is_heartbeat_open { RESPONSE_US } else { INTERVAL_US };
+        (!self.watches.is_empty()).then(|| self.last_heartbeat.plus(wait_us))
     }
 
-    /// Moves watches away from replicas that missed the last heartbeat, and sends the next one.
+    /// Sends the next heartbeats, or evaluates the responses to the last ones, if that is due.
     pub(crate) fn try_send_heartbeats(&mut self, now: Instant) {
         if self.heartbeats_due_at().is_none_or(|due| now < due) {
             return;
         }
+        if std::mem::take(&mut self.is_heartbeat_open) {
+            self.find_silent(now);
+            return self.compare_progress(now);
+        }
         self.last_heartbeat = now;
-        let replicas = (0..).map(ReplicaId).take(self.links.len());
-        for replica in replicas.clone() {
+        self.is_heartbeat_open = true;
+        for replica in (0..).map(ReplicaId).take(self.links.len()) {
+            let link = &mut self.links[replica.index()];
+            if link.queue.is_some() && link.liveness == Liveness::Responsive {
+                link.liveness = Liveness::Asked;
+            }
+            self.send_now(replica, ToReplica::features_request());
+        }
+    }
+
+    /// Moves watches away from replicas that have missed the last heartbeat.
+    fn find_silent(&mut self, now: Instant) {
+        for replica in (0..).map(ReplicaId).take(self.links.len()) {
             if self.links[replica.index()].liveness == Liveness::Asked {
                 tracing::debug!(replica = replica.0, "a replica missed a heartbeat; moving its watches");
                 self.links[replica.index()].liveness = Liveness::Silent;
                 self.on_listener_silent(now, replica);
+                self.publish_reachability();
             }
-        }
-        self.compare_progress(now);
-        for replica in replicas {
-            if self.watches_at(replica).next().is_some() {
-                self.links[replica.index()].liveness = Liveness::Asked;
-            }
-            self.send_now(replica, ToReplica::features_request());
         }
     }
 
@@ -82,6 +96,7 @@ impl Driver {
         let Some(link) = self.links.get_mut(replica.index()) else { return };
         if std::mem::take(&mut link.liveness) == Liveness::Silent {
             self.arm_watches(now);
+            self.publish_reachability();
         }
     }
 }

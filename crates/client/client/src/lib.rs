@@ -24,6 +24,7 @@ mod driver_links;
 mod driver_watches;
 mod expiries;
 mod heartbeat;
+mod reachability;
 
 mod batching;
 mod block_stream;

@@ -34,8 +34,9 @@ const STABLE_CONNECTION: Duration = Duration::from_secs(1);
 
 /// An event that a connection's task sends to the driver.
 pub(crate) enum LinkEvent {
-    /// The connection is established. The queue accepts outgoing frames until it closes.
-    Up(ReplicaId, SendQueue),
+    /// The connection is established. The queue accepts outgoing frames until it closes. The
+    /// duration is that of the handshake.
+    Up(ReplicaId, SendQueue, Duration),
     /// The connection closed or could not be established.
     Down(ReplicaId, String, Option<VersionMismatch>),
     /// A message arrived. It counts against the connection's byte limit until the permit is
@@ -71,15 +72,20 @@ pub(crate) async fn serve(
 ) {
     let mut backoff = INITIAL_BACKOFF;
     let mut is_warned = false;
+    let mut handshake = Duration::ZERO;
+    let started = Instant::now();
     // The first attempt never waits, so that a new client soon learns who is unreachable.
     let mut connected = connector.connect(&address, key, &limits).await;
+    if connected.is_ok() {
+        handshake = started.elapsed();
+    }
     loop {
         let mismatch = connected.as_ref().err().and_then(TransportError::version_mismatch);
         let reason = match connected {
             Ok((reader, writer)) => {
                 let since = Instant::now();
                 let (queue, frames) = queue();
-                if events.send(LinkEvent::Up(replica, queue)).await.is_err() {
+                if events.send(LinkEvent::Up(replica, queue, handshake)).await.is_err() {
                     return;
                 }
                 let reason = tokio::select! {
@@ -105,6 +111,7 @@ pub(crate) async fn serve(
             tokio::time::sleep(backoff).await;
             connector.reconnect(&address, key, &limits).await
         };
+        // This may wait for news of an absent replica, so its duration is no measurement.
         connected = tokio::select! {
             connected = reconnecting => connected,
             () = events.closed() => return,

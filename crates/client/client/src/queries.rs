@@ -45,7 +45,7 @@ impl Client {
     /// Fails if no such response arrives before the deadline.
     pub async fn query_latest(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
         let query = self.wire_query(query.into())?;
-        self.ask(|responder| Command::QueryLatest { query, responder }).await
+        self.ask(|responder| Command::QueryLatest { query, is_eager: false, responder }).await
     }
 
     /// A cheaper [`Client::query_stale`] for responses that you do not need to prove to a third

@@ -61,14 +61,21 @@ impl Client {
     ///
     /// A client may have 1,024 watches, and a watched query may have 4 KiB.
     pub fn watch(&self, query: impl Into<Vec<u8>>) -> Watch {
+        self.watch_after(query.into(), None)
+    }
+
+    /// Like [`watch`](Self::watch), but yields only a response that differs from `last`, and sends
+    /// no query until then. This renews the watch of a query whose signature expires.
+    #[doc(hidden)]
+    pub fn watch_after(&self, query: Vec<u8>, last: Option<&QueryResponse>) -> Watch {
         let watcher = Watcher {
             client: self.clone(),
             id: NEXT_ID.fetch_add(1, Ordering::Relaxed),
-            query: query.into(),
+            query,
             listening: None,
-            known: None,
+            known: last.map(|last| (last.answer.digest(), last.sequence)),
             ask_at: Instant::now(),
-            is_due: true,
+            is_due: last.is_none(),
             is_full_reported: false,
         };
         Watch(Some(watcher.step()))
@@ -106,8 +113,8 @@ struct Watcher {
     query: Vec<u8>,
     /// The driver's news about this watch, once the driver has accepted it.
     listening: Option<watch::Receiver<Listening>>,
-    /// The digest of the last response.
-    known: Option<Digest>,
+    /// The digest and the block of the last response.
+    known: Option<(Digest, Sequence)>,
     /// The earliest time for the next query.
     ask_at: Instant,
     /// Whether the next query needs no hint.
@@ -134,6 +141,9 @@ impl Watcher {
             let opened =
                 self.client.ask(|responder| Command::Watch(id, WatchCommand::Open { query, responder }));
             self.listening = Some(opened.await?.ok_or(WatchError::TooMany)?);
+            if let Some((digest, sequence)) = self.known {
+                self.listen(digest, sequence).await?;
+            }
         }
         loop {
             if !self.is_due {
@@ -145,12 +155,16 @@ impl Watcher {
             self.ask_at = asked_at + POLL_INTERVAL;
             // Only a linearizable query cannot go backwards. A liar could date any other response
             // too early, and then confirm an older one together with a replica that lags.
-            let answered = self.client.query_latest(self.query.clone()).await?;
+            let query = self.client.wire_query(self.query.clone())?;
+            let answered = self
+                .client
+                .ask(|responder| Command::QueryLatest { query, is_eager: true, responder })
+                .await?;
             self.is_due = false;
             self.ask_at = asked_at + MIN_INTERVAL;
             let digest = answered.answer.digest();
             self.listen(digest, answered.sequence).await?;
-            if self.known.replace(digest) != Some(digest) {
+            if self.known.replace((digest, answered.sequence)).is_none_or(|(last, _)| last != digest) {
                 return Ok(answered);
             }
         }

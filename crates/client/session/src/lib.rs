@@ -26,6 +26,7 @@ mod next_nonce;
 mod pending;
 mod query;
 mod round_trip;
+mod transit;
 mod session_state;
 mod timers;
 

@@ -30,22 +30,30 @@ impl NextNonce {
         self.answers.contains_key(&from)
     }
 
-    /// Returns the highest nonce that `f + 1` replicas have reached. Returns `None` until either
-    /// all replicas have responded, or a quorum has and the grace period is over.
+    /// Returns the highest nonce that `f + 1` replicas have reached. Returns `None` until a
+    /// quorum has responded. If a missing response could raise the nonce, it also waits for that
+    /// response until the grace period is over. Without the `leader`, it waits for every response.
     ///
     /// One of those `f + 1` replicas is honest, so liars cannot raise the nonce above every honest
     /// response. Nor can they lower it below every honest response, because a quorum has at least
     /// `2f + 1` members and so includes `f + 1` honest ones. Waiting for `n - f` responses would
     /// add nothing. If `n` is a multiple of three, it would also tolerate one offline replica fewer
     /// than consensus does.
-    pub(crate) fn decided(&self, quorum: Quorum, now: Instant) -> Option<Nonce> {
-        let enough = self.answers.len() >= quorum.n()
-            || (self.answers.len() >= quorum.quorum() && now >= self.grace_until);
-        if !enough {
+    pub(crate) fn decided(&self, quorum: Quorum, leader: Option<ReplicaId>, now: Instant) -> Option<Nonce> {
+        if self.answers.len() < quorum.quorum() {
             return None;
         }
         let mut nonces: Vec<Nonce> = self.answers.values().copied().collect();
         nonces.sort_unstable_by(|a, b| b.cmp(a));
-        nonces.get(quorum.f()).map(|nonce| (*nonce).max(Nonce(1)))
+        let nonce = *nonces.get(quorum.f())?;
+        let missing = quorum.n().saturating_sub(nonces.len());
+        let is_final = match (leader, quorum.f().checked_sub(missing)) {
+            (None, _) => missing == 0,
+            // This would be the result if all missing responses were higher.
+            (Some(_), Some(place)) => nonces[place] == nonce,
+            // Where one reply is enough, clients normally get it from the leader (R8).
+            (Some(leader), None) => quorum.weak() == 1 && self.answers.get(&leader) == Some(&nonce),
+        };
+        (is_final || now >= self.grace_until).then(|| nonce.max(Nonce(1)))
     }
 }

@@ -64,6 +64,12 @@ pub(crate) enum FollowUp {
 pub(crate) struct Pending {
     pub(crate) request: Request,
     pub(crate) digest: Digest,
+    /// The size of the encoded request.
+    pub(crate) bytes: u64,
+    /// The size of this request and of the session's earlier ones, when it was last sent.
+    pub(crate) bytes_in_flight: u64,
+    /// The time until which the last transmission may be on its way, so that no copy follows it.
+    pub(crate) transit_until: Instant,
     /// Whether the request came from `Pool::submit_batch`.
     pub(crate) is_batch: bool,
     /// The time at which the caller submitted or last retried the request.
@@ -117,11 +123,15 @@ impl Pending {
     /// membership change.
     pub(crate) fn forget_members(&mut self) {
         (self.asked, self.waiting_for, self.busy, self.tally) = Default::default();
+        self.transit_until = Instant(0);
     }
 
     pub(crate) fn new(request: Request, digest: Digest) -> Self {
         let never = Instant(u64::MAX);
         Self {
+            bytes: request.encoded_bytes() as u64,
+            bytes_in_flight: 0,
+            transit_until: Instant(0),
             request,
             digest,
             is_batch: false,

@@ -13,6 +13,7 @@ use crate::round_trip::RoundTrip;
 use crate::session_state::{SessionKey, SessionState};
 use crate::subscriptions::watches;
 use crate::timers::{Timer, Timers, after_ms};
+use crate::transit::Transit;
 use crate::tunables::ClientConfig;
 use crate::verifier::{ReplyVerifier, SharedVerify};
 use outvote_crypto::{CommitteeChain, Keyring};
@@ -38,6 +39,7 @@ pub struct Pool {
     pub(crate) queries: BTreeMap<u64, Query>,
     pub(crate) reads: Reads,
     pub(crate) round_trip: RoundTrip,
+    pub(crate) transit: Transit,
     /// R13, R16: the secret from which the salts of this pool's requests are derived.
     salt_seed: Option<[u8; 32]>,
     /// The replicas that the next [`Pool::drain`] asks for their lock, each with the ID of the
@@ -91,6 +93,7 @@ impl Pool {
             queries: BTreeMap::new(),
             reads: Reads::default(),
             round_trip: RoundTrip::default(),
+            transit: Transit::default(),
             salt_seed: None,
             lock_requests: BTreeMap::new(),
             locks_outstanding: BTreeMap::new(),
@@ -264,6 +267,7 @@ impl Pool {
         } else {
             self.requests.remove(&peer);
             self.forget_watch(peer);
+            self.end_transits();
         }
         // Some requests may have gone only to the lost replica, or to too few replicas, so resend
         // now instead of waiting for the retransmission timer.

@@ -189,6 +189,7 @@ impl Pool {
         // The outcome of a repeated request may belong to an earlier transmission.
         if pending.is_sent && !pending.is_broadcast {
             self.fastest_us = self.fastest_us.min(now.since(pending.sent_at));
+            self.transit.on_outcome(pending.bytes_in_flight, now.since(pending.sent_at));
         }
         state.on_outcome(now, &pending, self.links.is_congested_since(pending.sent_at), self.fastest_us);
         self.timers.cancel(pending.timer_at, Timer::Request(request_id.session, request_id.nonce.0));
@@ -227,9 +228,9 @@ impl Pool {
 
     fn try_ready(&mut self, now: Instant, session: PublicKey) {
         let quorum = self.keyring().quorum();
-        let Some(next) = self.next_nonces.get(&session).and_then(|lookup| lookup.decided(quorum, now)) else {
-            return;
-        };
+        let Some(lookup) = self.next_nonces.get(&session) else { return };
+        let leader = self.transit.is_measured().then(|| self.links.leader());
+        let Some(next) = lookup.decided(quorum, leader, now) else { return };
         self.next_nonces.remove(&session);
         let Some(state) = self.sessions.get_mut(&session) else { return };
         let was_ready = state.is_ready();
@@ -289,7 +290,8 @@ impl Pool {
             self.outputs.push(Output::Receipt { receipt: ReceiptId(id), result: None });
             return;
         }
-        receipt_request.retry_at = after_ms(now, REPEAT_MS).min(receipt_request.deadline);
+        let repeat_ms = REPEAT_MS.max(self.transit.response_ms());
+        receipt_request.retry_at = after_ms(now, repeat_ms).min(receipt_request.deadline);
         self.timers.set(receipt_request.retry_at, Timer::Receipt(id));
         for to in reachable.into_iter().filter(|to| !receipt_request.has(*to)) {
             self.outputs.push(Output::Send { to, message: receipt_request.ask.clone() });

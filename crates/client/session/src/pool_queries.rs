@@ -32,9 +32,19 @@ impl Pool {
         Some(self.begin_query(query))
     }
 
+    /// R17: like `query_latest`, but asks for the response together with the locks. That saves a
+    /// round trip, unless a replica's response turns out to be too old and must be fetched again.
+    #[doc(hidden)]
+    pub fn query_latest_eagerly(&mut self, now: Instant, bytes: Vec<u8>) -> Option<QueryId> {
+        let mut query = self.new_query(now, bytes, self.seen())?;
+        query.locks = Some(BTreeMap::new());
+        query.is_eager = true;
+        Some(self.begin_query(query))
+    }
+
     pub(crate) fn new_query(&self, now: Instant, bytes: Vec<u8>, min_sequence: Sequence) -> Option<Query> {
         let deadline = after_ms(now, self.deadline_ms());
-        let repeat_at = after_ms(now, self.tunables.query_patience_ms);
+        let repeat_at = after_ms(now, self.tunables.query_patience_ms.max(self.transit.response_ms()));
         let fits = bytes.len() <= MAX_QUERY_BYTES.min(MAX_OPERATION_BYTES);
         fits.then(|| Query::new(bytes, min_sequence, now, deadline, repeat_at))
     }
@@ -66,7 +76,7 @@ impl Pool {
             let last = self.lock_requests.entry(to).or_default();
             *last = id.max(*last);
         }
-        let message = query.message(id, self.keyring().quorum());
+        let message = query.message(id, self.keyring().quorum()).or_else(|| query.eager_message(id, to));
         self.outputs.extend(message.map(|message| Output::Send { to, message }));
     }
 
@@ -136,6 +146,8 @@ impl Pool {
             // The lower bound may have dropped far enough for the responses that have already
             // arrived.
             self.try_decide(now, id);
+        } else if query.is_eager {
+            self.decide_or_ask_again(now, id);
         } else if query.is_read {
             self.reads.fresh.extend(query.floor(quorum).map(|_| (now, id)));
         } else if let Some(message) = query.message(id, quorum) {
@@ -183,10 +195,19 @@ impl Pool {
             self.round_trip.record(now, query.asked_at);
         }
         query.on_answer(lead, outcome, answer);
+        self.decide_or_ask_again(now, id);
+    }
+
+    fn decide_or_ask_again(&mut self, now: Instant, id: u64) {
+        let quorum = self.keyring().quorum();
         self.try_decide(now, id);
-        let Some(query) = self.queries.get_mut(&id) else {
+        let Some(query) = self.queries.get_mut(&id) else { return };
+        if query.is_eager && query.floor(quorum).is_none() {
             return;
-        };
+        }
+        for to in query.take_outdated(quorum) {
+            self.outputs.extend(query.message(id, quorum).map(|message| Output::Send { to, message }));
+        }
         if query.has_subset_responded(quorum) {
             self.query_remaining_replicas(id);
         } else if let Some(message) = query.next_round(id, quorum) {
@@ -218,10 +239,12 @@ impl Pool {
         if query.few.is_some() {
             return self.on_late_read(now, id);
         }
-        let Some(query) = self.queries.get_mut(&id) else {
-            return;
-        };
-        query.timer_at = after_ms(now, self.round_trip.repeat_ms()).min(query.deadline);
+        let mut repeat_ms = self.round_trip.repeat_ms();
+        if query.lacks_responses(self.keyring().quorum()) {
+            repeat_ms = repeat_ms.max(self.transit.backoff_ms(now.since(query.asked_at)));
+        }
+        let Some(query) = self.queries.get_mut(&id) else { return };
+        query.timer_at = after_ms(now, repeat_ms).min(query.deadline);
         self.timers.set(query.timer_at, Timer::Query(id));
         query.on_repeated();
         for to in self.links.reachable() {

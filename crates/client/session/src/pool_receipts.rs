@@ -51,7 +51,7 @@ impl Pool {
 
     fn receipt_request(&mut self, now: Instant, id: u64, ask: ToReplica) -> ReceiptId {
         let deadline = after_ms(now, self.deadline_ms());
-        let retry_at = after_ms(now, RECEIPT_REPEAT_MS);
+        let retry_at = after_ms(now, RECEIPT_REPEAT_MS.max(self.transit.response_ms()));
         self.timers.set(retry_at, Timer::Receipt(id));
         self.receipt_requests.insert(id, ReceiptRequest::new(ask.clone(), deadline, retry_at));
         for to in self.links.reachable() {

@@ -14,7 +14,7 @@ const MAX_BUSY_DOUBLINGS: u32 = 6;
 const SILENCE_MS: u64 = 4_000;
 /// How long the first request after a silence waits for the leader alone. A follower that wakes up
 /// gives the leader this much less than the view timeout.
-const WAKE_FOLLOWERS_MS: u64 = 100;
+pub(crate) const WAKE_FOLLOWERS_MS: u64 = 100;
 
 impl Pool {
     /// Sends a request, and resends any earlier parked requests of its session. Without those, the
@@ -91,8 +91,11 @@ impl Pool {
         pending.backoff_ms = tunables.retransmit_ms;
         // A retry by the caller counts as a first transmission, so it is not subject to the limit
         // on retransmissions.
-        pending.is_sent = false;
-        self.send(request_id, false);
+        if now >= pending.transit_until {
+            pending.is_sent = false;
+            self.send(request_id, false);
+            self.begin_transit(now, request_id);
+        }
         self.rearm(request_id);
         self.watch_queue(now, request_id.session);
     }
@@ -185,6 +188,7 @@ impl Pool {
         {
             pending.start_timers(now, retry_timeout_ms, backoff);
         }
+        self.begin_transit(now, request_id);
         self.rearm(request_id);
     }
 
@@ -211,6 +215,13 @@ impl Pool {
         if now >= pending.deadline {
             return self.on_deadline(now, request_id, deadline_ms);
         }
+        if now < pending.transit_until {
+            // Look again soon, because a closed connection ends the wait early.
+            let look_at = pending.transit_until.min(after_ms(now, self.tunables.retransmit_ms));
+            pending.broadcast_at = pending.broadcast_at.max(look_at);
+            pending.resend_at = pending.resend_at.max(look_at);
+            return self.rearm(request_id);
+        }
         let mut is_due = false;
         if now >= pending.broadcast_at && !pending.is_sent {
             pending.broadcast_at = after_ms(now, retry_timeout_ms / 2);
@@ -227,7 +238,9 @@ impl Pool {
             pending.resend_at = after_ms(now, self.jitter.around(pending.backoff_ms));
         }
         if is_due || is_resend {
+            self.transit.on_overdue(pending.bytes_in_flight);
             self.send(request_id, is_resend);
+            self.begin_transit(now, request_id);
         }
         self.rearm(request_id);
     }

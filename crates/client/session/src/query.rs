@@ -35,6 +35,10 @@ pub(crate) struct Query {
     /// R10: for a linearizable query, the lowest lock that each replica has reported since the
     /// query started.
     pub(crate) locks: Option<BTreeMap<ReplicaId, Sequence>>,
+    /// R17: whether a linearizable query is sent before its lower bound is known.
+    pub(crate) is_eager: bool,
+    /// The replicas whose response to an eager query was too old, and that were asked again.
+    asked_again: ReplicaSet,
     /// R12: whether replicas may sign the response together with others.
     pub(crate) is_read: bool,
     /// The replicas that got the query, as long as it has only gone to a subset.
@@ -77,6 +81,8 @@ impl Query {
             repeat_at,
             timer_at: repeat_at.min(deadline),
             locks: None,
+            is_eager: false,
+            asked_again: ReplicaSet::default(),
             is_read: false,
             few: None,
             asked_of_all_at: None,
@@ -87,7 +93,7 @@ impl Query {
 
     pub(crate) fn forget_answers(&mut self) {
         self.locks.iter_mut().for_each(BTreeMap::clear);
-        (self.answers, self.round, self.few) = Default::default();
+        (self.answers, self.round, self.few, self.asked_again) = Default::default();
     }
 
     /// Records a message from `from`. Returns true if it completes the query's first round trip.
@@ -163,6 +169,30 @@ impl Query {
         let locks = self.locks.iter().flat_map(|locks| locks.values().copied());
         let min_sequence = reached(locks, quorum).min(self.floor(quorum)?).max(self.min_sequence);
         self.asked_as(id, min_sequence)
+    }
+
+    /// Returns the message for a replica that has not responded to an eager query yet.
+    pub(crate) fn eager_message(&self, id: u64, to: ReplicaId) -> Option<ToReplica> {
+        if self.is_eager && !self.has(to) { self.asked_as(id, self.min_sequence) } else { None }
+    }
+
+    /// Returns the replicas that responded to an eager query before they reached its lower bound.
+    /// Each is returned only once, so that a liar cannot make the client ask again and again.
+    pub(crate) fn take_outdated(&mut self, quorum: Quorum) -> Vec<ReplicaId> {
+        let Some(floor) = self.floor(quorum).filter(|_| self.is_eager) else { return Vec::new() };
+        let mut outdated = Vec::new();
+        for (replica, sequence) in self.sequences() {
+            if sequence < floor && self.asked_again.add(replica) {
+                self.round.answered.remove(replica);
+                outdated.push(replica);
+            }
+        }
+        outdated
+    }
+
+    /// Returns true while too few messages have arrived to compare any responses.
+    pub(crate) fn lacks_responses(&self, quorum: Quorum) -> bool {
+        self.floor(quorum).is_none() || self.sequences().len() < quorum.weak()
     }
 
     fn asked_as(&self, id: u64, min_sequence: Sequence) -> Option<ToReplica> {

@@ -21,8 +21,8 @@ pub struct ClientConfig {
     pub busy_max_ms: u64,
     /// How long a query waits for `f + 1` matching responses before it is repeated.
     pub query_patience_ms: u64,
-    /// How long a lookup of a session's next nonce waits for all replicas before it settles for a
-    /// quorum.
+    /// How long a lookup of a session's next nonce waits for further replicas, if the responses of
+    /// a quorum differ.
     pub standing_grace_ms: u64,
     /// Maximum number of requests in flight per session. It is capped at [`NONCE_WINDOW`], because
     /// replicas do not hold requests that are further ahead.

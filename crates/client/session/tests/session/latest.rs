@@ -104,6 +104,22 @@ fn a_liar_and_a_laggard_can_serve_a_stale_response_except_to_a_latest_query() {
     assert!(is_settled_as(&asking.answers(2, &[(1, 8, "new")]), "new"));
 }
 
+// R17
+#[test]
+fn an_eager_query_takes_one_round_trip_and_accepts_no_older_response_than_a_latest_one() {
+    let eager = || Asking::new(Cluster::new(4), |pool, query| pool.query_latest_eagerly(at(0), query));
+    let mut asking = eager();
+    assert_eq!(asking.answers(0, &[(0, 8, "new"), (1, 8, "new")]), []);
+    assert!(is_settled_as(&asking.locks(&[(0, 8), (1, 8), (2, 8)]), "new"));
+
+    let mut asking = eager();
+    assert_eq!(asking.answers(0, &[(3, 7, "old"), (2, 7, "old"), (0, 8, "new")]), []);
+    let outputs = asking.locks(&[(0, 8), (1, 8), (3, 0)]);
+    assert_eq!((answered(&outputs), asked(&outputs)), (vec![], vec![(8, 0); 2]));
+    assert_eq!(asked(&asking.answers(0, &[(1, 7, "old")])), [(8, 0)]);
+    assert!(is_settled_as(&asking.answers(0, &[(1, 8, "new")]), "new"));
+}
+
 // R10: in crash-tolerant mode, one response is enough, and the locks of a majority are needed.
 #[test]
 fn a_crash_tolerant_laggard_can_serve_a_stale_response_except_to_a_latest_query() {

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod committee_files;
+mod distance;
 mod handovers;
 mod in_flight;
 mod latest;
