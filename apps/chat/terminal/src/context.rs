@@ -10,7 +10,7 @@ use outvote::client::untyped::Outcome;
 use outvote::committee::Committee;
 use outvote::{KeyPair, NodeDir};
 use outvote_chat::view::People;
-use outvote_chat::{ChatAnswer, ChatOperation, EntryView};
+use outvote_chat::{ChatAnswer, ChatOperation};
 use outvote_chat_client::rooms::{Progress, RoomNames};
 use outvote_chat_client::session::{ChatSession, Frontend, Reader};
 use outvote_chat_client::{Error, Notice};
@@ -18,7 +18,6 @@ use outvote_operator::unstable::commands::{HomeDir, write_deadline};
 use outvote_operator::unstable::console::{Output, bar, note};
 use outvote_operator::unstable::links;
 use outvote_sdk::unstable::directory::ClientDir;
-use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdout};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -27,8 +26,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-/// How often the messages that wait for the quorum are polled.
-const UNCONFIRMED_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a long-running command checks which cluster its directory belongs to.
 const MOVE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -198,17 +195,6 @@ impl CommandContext {
             () = moved => Err(CommandError::failed(
                 "the chat has moved to a new cluster. Run this command again to continue there",
             )),
-        }
-    }
-
-    /// Returns the messages that wait for the quorum after a pause, for a command that polls them.
-    pub(crate) async fn next_unconfirmed(&self, room: Option<&str>) -> BTreeMap<String, Vec<EntryView>> {
-        loop {
-            tokio::time::sleep(UNCONFIRMED_POLL_INTERVAL).await;
-            // Polling the room itself reports a lost connection.
-            if let Ok(rooms) = self.unconfirmed_entries(room).await {
-                return rooms;
-            }
         }
     }
 

@@ -1,6 +1,6 @@
 //! The durable stream of incoming messages.
 
-use super::activity::Activity;
+use super::activity::{Activity, RECHECK_INTERVAL};
 use super::handle::Handle;
 use super::message::Message;
 use super::polls::VoteEvent;
@@ -8,7 +8,7 @@ use crate::e2ee::Device;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::{ChatSession, Reader};
-use crate::store::{EVENTS, EventCursor, RoomCursor};
+use crate::store::{EVENTS, EventCursor, RoomCursor, RoomRecord};
 use outvote_chat_core::view::{Item, MessageItem, Timeline};
 use outvote_chat_core::{EntryView, MAX_PAGE, PollContent, RoomSummary, Vote};
 use outvote_sdk::{Digest, PublicKey};
@@ -20,6 +20,8 @@ use tokio::time::{sleep, timeout};
 
 /// The delay after a retryable error.
 const RETRY_DELAY: Duration = Duration::from_millis(300);
+/// How often a stream with deferred messages looks at the keyring.
+const KEY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long one poll tries to send the replies that were queued before a move.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -73,6 +75,8 @@ enum Progress {
     /// Nothing can be delivered until a room changes or a key arrives.
     Idle {
         awaits_keys: bool,
+        /// True if a room was left out because its query was rejected.
+        was_rejected: bool,
     },
 }
 
@@ -122,9 +126,13 @@ impl Events {
             match self.advance().await {
                 Ok(Progress::Event(event)) => return Some(Ok(*event)),
                 Ok(Progress::Skipped) => {}
-                Ok(Progress::Idle { awaits_keys }) => {
+                Ok(Progress::Idle { awaits_keys, was_rejected }) => {
                     last_reason.clear();
-                    self.activity.changed(&self.handle.session, awaits_keys).await;
+                    tokio::select! {
+                        () = self.activity.changed(&self.handle.session) => {}
+                        () = key_arrival(&self.handle.session, &self.keys_tried), if awaits_keys => {}
+                        () = sleep(RECHECK_INTERVAL), if was_rejected => {}
+                    }
                 }
                 Err(error) if error.is_retryable() => {
                     let reason = error.to_string();
@@ -184,8 +192,11 @@ impl Events {
         }
         cursor.save()?;
         let awaits_keys = cursor.rooms.values().any(|position| !position.deferred.is_empty());
-        room_error
-            .map_or(Ok(if may_have_more { Progress::Skipped } else { Progress::Idle { awaits_keys } }), Err)
+        match room_error {
+            Some(error) if !error.is_rejection() => Err(error),
+            _ if may_have_more => Ok(Progress::Skipped),
+            rejection => Ok(Progress::Idle { awaits_keys, was_rejected: rejection.is_some() }),
+        }
     }
 }
 
@@ -195,8 +206,26 @@ impl fmt::Debug for Events {
     }
 }
 
+/// Waits until the background task has stored a key or a rotation that has not been tried. This
+/// sends nothing.
+async fn key_arrival(session: &ChatSession, keys_tried: &BTreeMap<String, (usize, u64)>) {
+    let Ok(Some(keyring)) = session.keyring() else { return std::future::pending().await };
+    let is_new = |(room, tried): (&String, &(usize, u64))| keyring.room(room, keys_of) != *tried;
+    loop {
+        sleep(KEY_CHECK_INTERVAL).await;
+        if keys_tried.iter().any(is_new) {
+            return;
+        }
+    }
+}
+
+fn keys_of(record: &RoomRecord) -> (usize, u64) {
+    (record.key_count(), record.progress.rotations)
+}
+
 /// Fetches the next page of each room that has new entries, and the deferred messages of each room
-/// that has new keys. Returns the first retryable error of a room that had to be skipped.
+/// that has new keys. Returns the first retryable error of a room that had to be skipped, or
+/// else a room's rejection.
 async fn poll(
     session: &ChatSession,
     cursor: &mut EventCursor,
@@ -212,13 +241,15 @@ async fn poll(
             _ => {}
         }
     }
+    keys_tried.retain(|room, _| rooms.iter().any(|summary| summary.room == *room));
     let mut first_error = None;
+    let mut rejection = None;
     for RoomSummary { room, next_index, .. } in rooms {
-        let keys = device.keyring.room(&room, |record| (record.key_count(), record.progress.rotations));
+        let keys = device.keyring.room(&room, keys_of);
         let has_new_keys = keys_tried.get(&room) != Some(&keys);
         match poll_room(session, &device, cursor, &room, next_index, has_new_keys).await {
             // The user was removed after the rooms were listed.
-            Err(error) if error.is_rejection() => {}
+            Err(error) if error.is_rejection() => rejection = Some(error),
             Err(error) if error.is_retryable() => first_error = first_error.or(Some(error)),
             entries => {
                 fetched.extend(entries?);
@@ -226,7 +257,7 @@ async fn poll(
             }
         }
     }
-    Ok(first_error)
+    Ok(first_error.or(rejection))
 }
 
 async fn poll_room(

@@ -4,13 +4,13 @@ use super::device::Device;
 use super::key_sharing::DAY_US;
 use crate::error::Error;
 use crate::notice::Notice;
-use crate::session::ChatSession;
+use crate::session::{Changes, ChatSession};
 use crate::store::{Keyring, KeyringData, OwnSecret};
-use outvote_chat_core::ChatOperation;
 use outvote_chat_core::sealed::{EncryptionStatus, KeyHistory, Rotation};
+use outvote_chat_core::{ChatOperation, ChatQuestion};
+use outvote_sdk::protocol::BoundedVec;
 use outvote_util::clock::now_us;
 use std::convert::Infallible;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
@@ -18,8 +18,14 @@ use tokio::time::{sleep, timeout};
 pub(crate) const WEEK_US: u64 = 7 * DAY_US;
 /// The time limit for one maintenance run. The next run does any remaining work.
 const MAINTENANCE_TIMEOUT: Duration = Duration::from_secs(6);
-/// How often a long-running client runs the maintenance.
-const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(2);
+/// The pause before a long-running client continues unfinished maintenance.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
+/// After this many retries the pause doubles. They outlast the random delay of a key share (K7).
+const QUICK_RETRIES: u32 = 6;
+/// The longest pause. Keys expire without any change that a watch could report.
+const MAX_PAUSE: Duration = Duration::from_hours(6);
+/// How often the maintenance runs while too few replicas are reachable for a watch.
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 impl ChatSession {
     /// Renews this device's encryption key, and requests and shares room keys. A short-lived client
@@ -29,20 +35,13 @@ impl ChatSession {
             timeout(MAINTENANCE_TIMEOUT, async { maintain_keys(&self.reopen().await?, false).await }).await;
     }
 
-    /// Like [`ChatSession::maintain_keys`], but repeats forever. A long-running client should run
-    /// this in a task. It also reports [`Notice::NoQuorum`].
+    /// Like [`ChatSession::maintain_keys`], but repeats whenever a room's keys or the user's
+    /// devices change. A long-running client should run this in a task.
+    /// It also reports [`Notice::NoQuorum`].
     pub async fn maintain_keys_forever(&self) -> Infallible {
-        let has_responded = AtomicBool::new(false);
-        let maintain = async {
-            loop {
-                let has_failed = maintain_keys(self, true).await.is_err_and(|error| error.is_retryable());
-                has_responded.store(!has_failed, Ordering::Relaxed);
-                sleep(MAINTENANCE_INTERVAL).await;
-            }
-        };
         tokio::select! {
-            never = maintain => never,
-            never = self.report_outages(&has_responded) => never,
+            never = Box::pin(maintain_on_change(self)) => never,
+            never = self.report_outages() => never,
         }
     }
 
@@ -57,16 +56,58 @@ impl ChatSession {
     }
 }
 
-async fn maintain_keys(session: &ChatSession, is_long_running: bool) -> Result<(), Error> {
-    let Some(device) = Device::of(&session.reader().await?) else { return Ok(()) };
+async fn maintain_on_change(session: &ChatSession) -> Infallible {
+    let mut changes = None;
+    let mut retries = 0;
+    loop {
+        let keyring_changed = Keyring::changed(session.keyring().ok().flatten());
+        let is_finished = matches!(maintain_keys(session, true).await, Ok(true));
+        retries = if is_finished { 0 } else { retries + 1 };
+        let backoff =
+            RETRY_DELAY.saturating_mul(2u32.saturating_pow(u32::saturating_sub(retries, QUICK_RETRIES)));
+        let pause = if is_finished { MAX_PAUSE } else { backoff.min(MAX_PAUSE) };
+        if changes.is_none() {
+            changes = watch_keys(session).await.ok();
+        }
+        let Some(changes) = &mut changes else {
+            sleep(RETRY_DELAY).await;
+            continue;
+        };
+        tokio::select! {
+            () = changes.changed() => retries = 0,
+            () = keyring_changed => {}
+            () = sleep(pause) => {}
+        }
+    }
+}
+
+/// Watches the state from which the maintenance starts: the keys of all rooms, the user's devices,
+/// and the notebook with its pins.
+async fn watch_keys(session: &ChatSession) -> Result<Changes, Error> {
+    let reader = session.reader().await?;
+    let queries = match Device::of(&reader) {
+        Some(device) => vec![
+            ChatQuestion::Seals { rooms: BoundedVec::default() },
+            ChatQuestion::Devices {
+                people: BoundedVec::truncated(vec![device.lists(&device.person().await?).wanted()]),
+            },
+            ChatQuestion::Head { room: device.notebook().await? },
+        ],
+        None => Vec::new(),
+    };
+    Ok(reader.changes(queries, POLL_INTERVAL))
+}
+
+/// Returns false if some of the work has failed or is not due yet, so that a later run must do it.
+async fn maintain_keys(session: &ChatSession, is_long_running: bool) -> Result<bool, Error> {
+    let Some(device) = Device::of(&session.reader().await?) else { return Ok(true) };
     device.keyring.reload()?;
     if session.is_upgrading().await? {
-        return device.sync_rooms().await.map(drop);
+        return device.sync_rooms().await.map(|_| false);
     }
     let current = device.refresh_device_key(session).await?;
-    // The next run tries again.
-    let _ = device.report_unknown_lists().await;
-    let _ = device.pin_own_name(session).await;
+    let mut is_finished = device.report_unknown_lists().await.is_ok();
+    is_finished &= device.pin_own_name(session).await.is_ok();
     let statuses = device.sync_rooms().await?;
     if device.keyring.read(|data| data.secrets.len() > 1) {
         // K11: the older secrets are deleted once the file has every key that was wrapped for them.
@@ -80,17 +121,25 @@ async fn maintain_keys(session: &ChatSession, is_long_running: bool) -> Result<(
         })?;
     }
     for status in &statuses {
-        // Ignore errors, so that one room's failure does not block the others.
-        let _ = device.request_missing(session, status).await;
-        let _ = device.answer_requests(session, status, is_long_running).await;
-        let _ = Box::pin(device.correct_title(session, status)).await;
+        // One room's failure does not block the others.
+        is_finished &= device.request_missing(session, status).await.is_ok();
+        is_finished &= device.answer_requests(session, status, is_long_running).await.is_ok();
+        is_finished &= Box::pin(device.correct_title(session, status)).await.is_ok();
+        is_finished &= status.requests == 0
+            || device
+                .keyring
+                .room(&status.room, |data| data.progress.answered == (status.requests, data.key_count()));
     }
-    let _ = device.share_with_new_code(session).await;
+    is_finished &= device.share_with_new_code(session).await.is_ok();
     for deletion in device.keyring.read(|data| data.deletions.clone()) {
         let _ = Box::pin(device.finish_deletion(session, &deletion)).await;
     }
-    let _ = device.write_pins(session, &statuses).await;
-    if is_long_running { Ok(()) } else { device.exchange_notes(session).await }
+    is_finished &= device.keyring.read(|data| data.deletions.is_empty());
+    is_finished &= device.write_pins(session, &statuses).await.is_ok();
+    if !is_long_running {
+        device.exchange_notes(session).await?;
+    }
+    Ok(is_finished)
 }
 
 impl Keyring {

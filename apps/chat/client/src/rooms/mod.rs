@@ -8,6 +8,7 @@ mod attachments;
 mod compose;
 mod delete;
 mod download;
+mod follow;
 mod join;
 mod list;
 mod measured_file;
@@ -28,6 +29,7 @@ mod updates;
 mod upload;
 
 pub use crate::store::RoomNames;
+pub use follow::NewEntries;
 pub use join::{
     check_same_chat, install_committee, is_link_newer, locator_in, parse_link, refresh_committee,
 };

@@ -11,9 +11,12 @@ use outvote_util::clock::now_us;
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
 use std::time::Duration;
+use tokio::time::sleep;
 
 /// U14: a message that a running quorum has not executed within this time is hidden.
 const SHOWN_WITH_QUORUM: Duration = Duration::from_secs(60);
+/// The pause before a long-running client looks for unconfirmed messages again.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The indices of unconfirmed entries start here, far above those of any room.
 const FIRST_INDEX: u64 = 1 << 62;
 
@@ -45,6 +48,29 @@ impl ChatSession {
             }
         }
         Ok(found)
+    }
+
+    /// Like [`ChatSession::unconfirmed_entries`], after a pause. Unless the caller `is_showing`
+    /// such messages, this first waits until the quorum may be missing, and sends nothing
+    /// meanwhile. The caller must have a watch, whose heartbeats reveal suspended replicas.
+    #[doc(hidden)]
+    pub async fn next_unconfirmed(
+        &self,
+        room: Option<&str>,
+        is_showing: bool,
+    ) -> BTreeMap<String, Vec<EntryView>> {
+        loop {
+            sleep(POLL_INTERVAL).await;
+            let missing_at = self.last_roll_call.lock().await.missing_at;
+            let is_doubtful = missing_at.is_some_and(|at| at.elapsed() <= SHOWN_WITH_QUORUM)
+                || self.client().await.is_ok_and(|client| !client.reaches_quorum());
+            // Following the room itself reports a lost connection.
+            if (is_showing || is_doubtful)
+                && let Ok(rooms) = self.unconfirmed_entries(room).await
+            {
+                return rooms;
+            }
+        }
     }
 }
 

@@ -55,7 +55,7 @@ pub struct ChatSession {
     /// Held while the device's encryption key is renewed. Replicas reject the second of two
     /// concurrent renewals.
     pub(crate) key_renewal: tokio::sync::Mutex<()>,
-    pub(super) last_roll_call: tokio::sync::Mutex<RollCall>,
+    pub(crate) last_roll_call: tokio::sync::Mutex<RollCall>,
     /// The highest rules version that the replicas have reported, or 0.
     pub(super) rules_seen: Arc<AtomicU16>,
     pub(super) marks: MarkSender,

@@ -48,6 +48,7 @@ mod reader;
 mod responses;
 mod unconfirmed;
 mod upgrade;
+mod watched_query;
 
 pub use crate::store::{NotifyLevel, NotifyLevels};
 pub(crate) use blobs::transfer_error;
@@ -62,3 +63,5 @@ pub(crate) use quorum::RollCall;
 pub use reader::Reader;
 pub use responses::{invitation_required, unexpected_response};
 pub(crate) use unconfirmed::StoredMessage;
+pub use watched_query::Changes;
+pub(crate) use watched_query::WatchedQuery;

@@ -2,8 +2,8 @@
 
 use super::chat_session::ChatSession;
 use crate::notice::Notice;
+use outvote_sdk::Client;
 use std::convert::Infallible;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -21,13 +21,13 @@ impl ChatSession {
         Some(Notice::NoQuorum { has_successor: found.has_successor })
     }
 
-    /// Reports each outage once. The caller sets `has_responded` whenever the replicas respond.
-    pub(crate) async fn report_outages(&self, has_responded: &AtomicBool) -> Infallible {
+    /// Reports each outage once. The caller must have a watch, whose heartbeats reveal suspended
+    /// replicas.
+    pub(crate) async fn report_outages(&self) -> Infallible {
         let mut reported = None;
         loop {
             sleep(CHECK_INTERVAL).await;
-            // Fewer replicas than a quorum can still respond to queries.
-            if has_responded.swap(false, Ordering::Relaxed) && self.is_connected_to_quorum().await {
+            if self.client().await.is_ok_and(Client::reaches_quorum) {
                 reported = None;
                 continue;
             }
@@ -36,11 +36,5 @@ impl ChatSession {
             reported = found;
             sleep(ROLL_CALL_INTERVAL).await;
         }
-    }
-
-    async fn is_connected_to_quorum(&self) -> bool {
-        let Ok(client) = self.client().await else { return false };
-        let up = client.connections().await.unwrap_or_default().iter().filter(|link| link.up).count();
-        client.committee().committee.quorum().is_ok_and(|sizes| up >= sizes.quorum())
     }
 }

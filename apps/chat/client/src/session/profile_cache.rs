@@ -48,6 +48,12 @@ impl Reader {
         }
     }
 
+    /// Returns a query with a short response that changes with every profile.
+    #[doc(hidden)]
+    pub const fn profile_changes() -> ChatQuestion {
+        ChatQuestion::Profiles { after: u64::MAX }
+    }
+
     /// U29: returns true if this user's marks may be shared.
     pub(crate) async fn may_share_marks(&self, user: &PublicKey) -> Result<bool, Error> {
         match self.profiles().await {

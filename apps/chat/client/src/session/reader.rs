@@ -19,7 +19,7 @@ use outvote_chat_core::{
     NEWEST_RULES, Registration,
 };
 use outvote_sdk::blobs::BlobId;
-use outvote_sdk::client::untyped::{QueryResponse, Watch};
+use outvote_sdk::client::untyped::QueryResponse;
 use outvote_sdk::protocol::{Domain, Sequence, SequenceOffset, WallTime};
 use outvote_sdk::unstable::directory::{ClientDir, ResponseRecord};
 use outvote_sdk::unstable::route_messages::RouteConnection;
@@ -144,7 +144,7 @@ impl Reader {
     }
 
     /// Replaces the names in a response that contradict verified ones, and warns about them.
-    fn with_verified_names(&self, mut answer: ChatAnswer) -> ChatAnswer {
+    pub(super) fn with_verified_names(&self, mut answer: ChatAnswer) -> ChatAnswer {
         if self.verified_names().correct_answer(&mut answer) {
             self.notify_once("names", &Notice::FalseNames);
         }
@@ -152,7 +152,7 @@ impl Reader {
     }
 
     /// Signs a query with the timestamp `queried_at`. Returns `None` if the reader has no key.
-    fn signed(&self, query: &ChatQuestion, queried_at: WallTime) -> Option<ChatQuestion> {
+    pub(super) fn signed(&self, query: &ChatQuestion, queried_at: WallTime) -> Option<ChatQuestion> {
         if let Some(keys) = &self.keys {
             return Some(query.signed(&**keys, &self.clients, queried_at));
         }
@@ -266,11 +266,6 @@ impl Reader {
             }
             response => response.map(|(answer, _)| answer),
         }
-    }
-
-    /// Watches a query. The watch yields rejections once the query's signature has expired.
-    pub(crate) async fn watch(&self, query: &ChatQuestion) -> Result<Watch, Error> {
-        Ok(self.client.watch(self.encode_signed(query).await?))
     }
 
     /// Signs and encodes a query that is not sent through [`Reader::query`].

@@ -9,6 +9,7 @@ mod imported_blobs;
 mod imported_messages;
 mod json_file;
 mod keyring;
+mod keyring_changes;
 mod keyring_file;
 mod keyring_handle;
 mod pins;

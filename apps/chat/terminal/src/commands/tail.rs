@@ -4,20 +4,20 @@ use crate::context::CommandContext;
 use crate::display::{DisplayedMessage, ShownItem, Transcript, changed_items, items_of, latest_items};
 use crate::error::CommandError;
 use clap::Args;
-use outvote_chat::MAX_PAGE;
+use outvote_chat::EntryView;
 use outvote_chat::view::MessageId;
+use outvote_chat_client::rooms::NewEntries;
+use outvote_chat_client::session::Reader;
 use outvote_operator::unstable::commands::StopSignal;
 use outvote_operator::unstable::console::{self, Output};
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::time::Duration;
 
-/// The interval at which the room is polled.
-const POLL_INTERVAL: Duration = Duration::from_millis(300);
+/// How often display names are fetched while they cannot be watched.
+const POLL_INTERVAL: Duration = Duration::from_secs(30);
 /// How many earlier entries are remembered. Reactions to older entries are not shown.
 const ENTRIES_MAX: usize = 10_000;
-/// The retry delay while the cluster is unreachable.
-const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Shows new messages in a room as they arrive, until you press Ctrl-C.
 ///
@@ -46,7 +46,7 @@ impl Tail {
     async fn follow(self, context: &CommandContext, output: Output) -> Result<(), CommandError> {
         let reader = context.reader().await?;
         let room = context.resolve_room(&self.room).await?;
-        let (mut timeline, mut next, _) = reader.latest_messages(&room, None, self.limit.max(1)).await?;
+        let (mut timeline, next, _) = reader.latest_messages(&room, None, self.limit.max(1)).await?;
         let mut transcript = Transcript::with_people(context.people_for_messages(&reader).await);
         let called = context.room_names().of(&room);
         for item in latest_items(&timeline, self.limit) {
@@ -58,60 +58,57 @@ impl Tail {
         // missed.
         let mut stop = StopSignal::listen()?;
         let mut is_offline = false;
-        let mut waiting = Box::pin(context.next_unconfirmed(Some(&room)));
+        let mut new_entries = NewEntries::new(&reader, &room, next);
+        let mut arriving = Box::pin(next_entries(&mut new_entries));
+        let mut waiting = Box::pin(context.next_unconfirmed(Some(&room), false));
         let mut shown_waiting = BTreeSet::new();
+        let mut profiles = reader.changes(vec![Reader::profile_changes()], POLL_INTERVAL);
         loop {
-            let found = tokio::select! {
-                found = reader.entries(&room, (None, Some(next.wrapping_sub(1))), MAX_PAGE) => found,
+            let items = tokio::select! {
+                biased;
                 () = stop.recv() => return Ok(()),
-            };
-            match found.map_err(CommandError::from) {
-                Ok((entries, ..)) if entries.is_empty() => is_offline = false,
-                Ok((entries, ..)) => {
-                    is_offline = false;
-                    next = entries.last().map_or(next, |entry| entry.index + 1);
-                    if !entries.is_empty() && context.shows_authors_display_names() {
+                () = profiles.changed(), if context.shows_authors_display_names() => {
+                    if reader.client().reaches_quorum() {
                         reader.note_profiles(transcript.people()).await;
                     }
-                    for item in changed_items(&mut timeline, entries) {
-                        if !show(
-                            output,
-                            &called,
-                            ShownItem::load(&reader, &room, item).await,
-                            &mut transcript,
-                        )? {
-                            return Ok(());
+                    continue;
+                }
+                (new_entries, found) = &mut arriving => {
+                    arriving = Box::pin(next_entries(new_entries));
+                    let was_offline = std::mem::replace(&mut is_offline, found.is_err());
+                    match found {
+                        Ok(entries) => changed_items(&mut timeline, entries),
+                        // The user was removed from the room, or the room does not exist, so
+                        // retrying would not help.
+                        Err(failure) if failure.is_rejection() => return Err(failure),
+                        Err(_) if was_offline => continue,
+                        Err(failure) => {
+                            console::note(&format!("{failure}; trying again"));
+                            continue;
                         }
                     }
-                    timeline.keep_latest(ENTRIES_MAX);
                 }
-                // The user was removed from the room, or the room does not exist, so retrying would
-                // not help.
-                Err(failure) if failure.is_rejection() => return Err(failure),
-                Err(failure) => {
-                    if !is_offline {
-                        console::note(&format!("{failure}; trying again"));
-                    }
-                    is_offline = true;
-                }
-            }
-            let pause = if is_offline { RETRY_DELAY } else { POLL_INTERVAL };
-            tokio::select! {
-                () = tokio::time::sleep(pause) => {}
                 mut rooms = &mut waiting, if output == Output::Text => {
-                    waiting = Box::pin(context.next_unconfirmed(Some(&room)));
+                    waiting = Box::pin(context.next_unconfirmed(Some(&room), false));
                     let mut entries = rooms.remove(&room).unwrap_or_default();
                     entries.retain(|entry| shown_waiting.insert(MessageId::of(&entry.key, &entry.content)));
-                    for item in items_of(entries) {
-                        if !show(output, &called, ShownItem::load(&reader, &room, item).await, &mut transcript)? {
-                            return Ok(());
-                        }
-                    }
+                    items_of(entries)
                 }
-                () = stop.recv() => return Ok(()),
+            };
+            for item in items {
+                if !show(output, &called, ShownItem::load(&reader, &room, item).await, &mut transcript)? {
+                    return Ok(());
+                }
             }
+            timeline.keep_latest(ENTRIES_MAX);
         }
     }
+}
+
+/// Waits for the next entries, and hands `source` back for the next call.
+async fn next_entries(source: &mut NewEntries) -> (&mut NewEntries, Result<Vec<EntryView>, CommandError>) {
+    let found = source.next().await.map_err(CommandError::from);
+    (source, found)
 }
 
 /// Prints one timeline item. JSON output includes only messages. Returns false if standard output

@@ -6,6 +6,7 @@ use super::labels::{describe_keys, short_key};
 use crate::context::CommandContext;
 use crate::error::CommandError;
 use outvote::PublicKey;
+use outvote_chat::ChatQuestion;
 use outvote_chat::devices::{Chain, CodeUse};
 use outvote_chat::import::LogTime;
 use outvote_chat_client::devices::DeviceState;
@@ -19,8 +20,10 @@ use tokio::time::{sleep, timeout};
 /// How long a finished command waits for these warnings. On a timeout, the next command checks
 /// again.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// How often a long-running command checks for warnings.
-const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+/// How often a long-running command checks for warnings while it cannot watch the user's devices.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// How often it checks otherwise, because a device becomes unused without any change.
+const CHECK_INTERVAL: Duration = Duration::from_hours(6);
 /// How long a device may be unused before the user is asked about removing it.
 const UNUSED_US: u64 = 90 * 24 * 3600 * 1_000_000;
 
@@ -45,6 +48,14 @@ pub(crate) async fn warn_during<T>(context: &CommandContext, command: impl Futur
 }
 
 async fn warn_periodically(context: &CommandContext) -> Infallible {
+    let reader = loop {
+        match context.reader().await {
+            Ok(reader) => break reader,
+            Err(_) => sleep(POLL_INTERVAL).await,
+        }
+    };
+    let queries = Vec::from_iter(reader.key().map(|_| ChatQuestion::MyDevices {}));
+    let mut changes = reader.changes(queries, POLL_INTERVAL);
     let mut report = BTreeSet::new();
     loop {
         for notice in notices(context).await {
@@ -52,7 +63,7 @@ async fn warn_periodically(context: &CommandContext) -> Infallible {
                 note(&notice);
             }
         }
-        sleep(CHECK_INTERVAL).await;
+        let _ = timeout(CHECK_INTERVAL, changes.changed()).await;
     }
 }
 

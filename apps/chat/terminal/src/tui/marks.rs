@@ -1,5 +1,6 @@
 //! Sends the user's read marks, and fetches those of the other members of the room on screen.
 
+use super::attention::Attention;
 use super::state::State;
 use super::worker::Update;
 use crate::context::CommandContext;
@@ -10,9 +11,8 @@ use outvote_chat_client::internal::Reading;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};
-use tokio::time::timeout;
 
-/// How often the marks of the room on screen are fetched.
+/// How often the marks of the room on screen are fetched while the user is looking.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// U28: how often typing is announced again, and how long after the last key it ends.
 const TYPING_INTERVAL: Duration = Duration::from_secs(4);
@@ -69,6 +69,7 @@ impl OwnMarks {
 pub(super) async fn follow_marks(
     context: Arc<CommandContext>,
     mut shown_room: watch::Receiver<Option<String>>,
+    attention: Attention,
     updates: mpsc::Sender<Update>,
 ) {
     loop {
@@ -77,10 +78,14 @@ pub(super) async fn follow_marks(
         if let Some(room) = room
             && let Ok(marks) = context.room_marks(&room).await
         {
+            if !marks.typists().is_empty() {
+                attention.renew();
+            }
             let _ = updates.send(Update::Marks { room, marks }).await;
         }
-        if let Ok(Err(_)) = timeout(POLL_INTERVAL, shown_room.changed()).await {
-            return;
+        tokio::select! {
+            changed = shown_room.changed() => if changed.is_err() { return },
+            () = attention.pause(POLL_INTERVAL) => {}
         }
     }
 }

@@ -3,9 +3,11 @@
 //! `state` holds the model. `keyboard` updates it and the text field (`input`), and `view` draws it
 //! using `rows`. `reading` tracks what the user has seen. `notices` sends notifications while the
 //! terminal has no focus, and `worker` talks to the cluster in the background, with `marks` for
-//! read marks and `polls` for results.
+//! read marks and `polls` for results. `attention` paces the queries that no watch can replace.
 
+mod attention;
 mod command_results;
+mod following;
 mod input;
 mod keyboard;
 mod marks;
@@ -153,7 +155,7 @@ impl Drop for PasteMarks {
 }
 
 /// Runs the event loop until the user quits. Drawing is most of its work, so it draws once for all
-/// the updates that are waiting, and not at all for a poll that has found nothing.
+/// the updates that are waiting, and not at all for an update without entries.
 async fn event_loop(
     terminal: &mut ratatui::DefaultTerminal,
     state: &mut State,
@@ -183,6 +185,7 @@ async fn event_loop(
             event = keys.recv() => {
                 let Some(event) = event else { break };
                 is_outdated = true;
+                worker.attention.renew();
                 match keyboard::on_event(state, &event) {
                     Some(Action::Quit) => break,
                     Some(Action::ShowRoom(room)) => worker.show_room(room),

@@ -1,7 +1,8 @@
-//! The interface's background tasks, which poll the current room, the room list and the replicas'
-//! status, and send messages.
+//! The interface's background tasks, which send messages and start the tasks in `following`.
 
+use super::attention::Attention;
 use super::command_results::{CommandResult, TypedCommand};
+use super::following::{follow_room, follow_room_list, follow_status, follow_unconfirmed};
 use super::marks::follow_marks;
 use super::polls::DuePolls;
 use super::slash_commands;
@@ -10,7 +11,6 @@ use crate::error::CommandError;
 use outvote_chat::view::{DeliveryStatus, MessageId, People};
 use outvote_chat::{ChatAnswer, EntryView, MAX_PAGE, ReadMark, RoomSummary};
 use outvote_chat_client::PollResult;
-use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::internal::RoomMarks;
 use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::session::Reader;
@@ -18,14 +18,12 @@ use outvote_operator::unstable::commands::ClusterStatus;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
-/// How often the current room is polled.
-const POLL_INTERVAL: Duration = Duration::from_millis(300);
-/// How often the replicas' status and the room list are polled.
-const STATUS_INTERVAL: Duration = Duration::from_secs(1);
+/// The delay before the messages that earlier commands have left are tried again.
+const RESUME_DELAY: Duration = Duration::from_secs(1);
 /// A message that is not confirmed within this time is shown as pending.
 const PROMPT: Duration = Duration::from_secs(2);
 
@@ -76,7 +74,7 @@ pub(super) enum Update {
         /// The new delivery status.
         sending: DeliveryStatus,
     },
-    /// An error from polling, which is shown until polling succeeds again.
+    /// An error from reading, which is shown until the room is read again.
     PollError(String),
     /// A note for the user.
     Note {
@@ -123,6 +121,7 @@ pub(super) fn listener(updates: &mpsc::Sender<Update>) -> Listener {
 /// Talks to the cluster on background tasks, so that the interface never blocks.
 pub(super) struct Worker {
     pub(super) context: Arc<CommandContext>,
+    pub(super) attention: Attention,
     reader: Reader,
     room: watch::Sender<Option<String>>,
     marks: watch::Sender<Vec<ReadMark>>,
@@ -138,9 +137,17 @@ impl Worker {
     ) -> Self {
         let (room, shown_room) = watch::channel(first);
         let (marks, read) = watch::channel(Vec::new());
-        tokio::spawn(follow_marks(Arc::clone(&context), shown_room.clone(), updates.clone()));
-        tokio::spawn(follow(reader.clone(), shown_room, updates.clone()));
-        tokio::spawn(gather(reader.clone(), context.folder.machine_names(), read, updates.clone()));
+        let attention = Attention::new();
+        let machines = context.folder.machine_names();
+        tokio::spawn(follow_marks(
+            Arc::clone(&context),
+            shown_room.clone(),
+            attention.clone(),
+            updates.clone(),
+        ));
+        tokio::spawn(follow_room(reader.clone(), shown_room, attention.clone(), updates.clone()));
+        tokio::spawn(follow_room_list(Arc::clone(&context), reader.clone(), read, updates.clone()));
+        tokio::spawn(follow_status(reader.clone(), machines, attention.clone(), updates.clone()));
         tokio::spawn(follow_unconfirmed(Arc::clone(&context), updates.clone()));
         let maintenance_context = Arc::clone(&context);
         tokio::spawn(async move {
@@ -148,7 +155,7 @@ impl Worker {
                 // Without a quorum, this hands the messages over. Otherwise the loop does its work.
                 let _ = maintenance_context.send_or_hand_over_queued().await;
                 while maintenance_context.send_queued().await.is_err() {
-                    tokio::time::sleep(STATUS_INTERVAL).await;
+                    tokio::time::sleep(RESUME_DELAY).await;
                 }
             };
             tokio::select! {
@@ -156,10 +163,10 @@ impl Worker {
                 never = maintenance_context.send_marks_forever() => never,
             }
         });
-        Self { context, reader, room, marks, updates }
+        Self { context, attention, reader, room, marks, updates }
     }
 
-    /// Switches polling to another room.
+    /// Follows another room.
     pub(super) fn show_room(&self, room: String) {
         self.room.send_replace(Some(room));
     }
@@ -247,91 +254,5 @@ impl Worker {
             };
             let _ = updates.send(Update::Delivery { id, sending }).await;
         });
-    }
-}
-
-async fn follow(
-    reader: Reader,
-    mut shown_room: watch::Receiver<Option<String>>,
-    updates: mpsc::Sender<Update>,
-) {
-    // `next` is the index after the last entry that was fetched.
-    let mut next = None;
-    let mut keys = 0;
-    let mut polls = DuePolls::default();
-    loop {
-        let room = shown_room.borrow().clone();
-        if let Some(room) = room {
-            // When more room keys arrive, reload the entries that could not be decrypted before.
-            let key_count_now = reader.keyring().map_or(0, |keyring| keyring.key_count(&room));
-            if std::mem::replace(&mut keys, key_count_now) < key_count_now {
-                next = None;
-            }
-            let after = next.map(|next: u64| next.wrapping_sub(1));
-            let update = match reader.entries(&room, (None, after), MAX_PAGE).await {
-                Ok((entries, next_index, _)) => {
-                    next = entries.last().map(|entry| entry.index + 1).or(next).or(Some(next_index));
-                    polls.note(&entries);
-                    Update::Entries { room: room.clone(), entries }
-                }
-                Err(failure) => Update::PollError(reader.room_names().replace_in_text(&failure.to_string())),
-            };
-            if updates.send(update).await.is_err() {
-                return;
-            }
-            polls.fetch(&reader, &room, &updates).await;
-        }
-        tokio::select! {
-            biased;
-            changed = shown_room.changed() => {
-                if changed.is_err() {
-                    return;
-                }
-                // Reload from scratch on every room switch, even for a room that the user only just
-                // left.
-                next = None;
-                polls = DuePolls::default();
-            }
-            () = tokio::time::sleep(POLL_INTERVAL) => {}
-        }
-    }
-}
-
-async fn follow_unconfirmed(context: Arc<CommandContext>, updates: mpsc::Sender<Update>) {
-    while updates.send(Update::Unconfirmed(context.next_unconfirmed(None).await)).await.is_ok() {}
-}
-
-async fn gather(
-    reader: Reader,
-    machines: Vec<String>,
-    read: watch::Receiver<Vec<ReadMark>>,
-    updates: mpsc::Sender<Update>,
-) {
-    loop {
-        let started = Instant::now();
-        let status = ClusterStatus::fetch(reader.client(), &machines).await;
-        let marks = read.borrow().clone();
-        let listing = async {
-            if let Some(device) = Device::of(&reader) {
-                device.sync_rooms().await?;
-            }
-            let rooms = reader.all_rooms(&marks).await?;
-            let is_encrypted =
-                |room: &String| reader.keyring().is_some_and(|keyring| keyring.is_encrypted(room));
-            let encrypted = rooms.iter().map(|room| room.room.clone()).filter(is_encrypted).collect();
-            Ok(Update::Rooms { rooms, names: reader.room_names(), encrypted })
-        };
-        let new_events = [listing.await, status.map(Update::Status).map_err(CommandError::from)];
-        let has_responded = new_events[0].is_ok();
-        for update in new_events {
-            let update = update.unwrap_or_else(|failure| Update::PollError(failure.to_string()));
-            if updates.send(update).await.is_err() {
-                return;
-            }
-        }
-        if has_responded {
-            let _ = updates.send(Update::Profiles(reader.people_with_profiles().await)).await;
-        }
-        tokio::time::sleep(STATUS_INTERVAL.saturating_sub(started.elapsed())).await;
     }
 }
