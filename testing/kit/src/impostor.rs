@@ -3,6 +3,7 @@
 //! It holds the replica's link key and consensus key, so a client cannot tell it from the replica.
 //! With one in front of every replica, a test can check what a client does when all of them lie.
 
+use crate::rounds::Rounds;
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_transport::{
     ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, connect_client,
@@ -29,6 +30,9 @@ pub trait Script: Send + Sync + 'static {
 
     /// Returns the response that replaces `truth`, if any. `query` is the query's digest.
     fn forge(&self, query: Digest, truth: &Answer) -> Option<Answer>;
+
+    /// Returns the rounds in which clients' questions reach the replica.
+    fn rounds(&self) -> &Rounds;
 }
 
 /// The replica that an [`Impostor`] stands in for.
@@ -114,10 +118,27 @@ impl Relay {
         let ClientConnection { reader: mut from_client, writer: mut to_client, .. } = client;
         let connected = connect_client(&self.address, self.link_key, &Limits::default()).await;
         let Ok((mut from_replica, mut to_replica)) = connected else { return };
-        let requests = async {
+        let (arrived, mut arrivals) = mpsc::unbounded_channel();
+        let reading = async move {
             while let Ok(Some(frame)) = from_client.next().await {
-                self.report(&frame);
-                if to_replica.send(&[frame]).await.is_err() {
+                let _ = arrived.send(frame);
+            }
+        };
+        let requests = async {
+            let rounds = self.script.rounds();
+            let mut releases = rounds.changes();
+            let mut waiting = Vec::new();
+            loop {
+                tokio::select! {
+                    frame = arrivals.recv() => {
+                        let Some(frame) = frame else { return };
+                        self.report(&frame);
+                        waiting.push(frame);
+                    }
+                    _ = releases.changed() => {}
+                }
+                let due: Vec<_> = waiting.extract_if(.., |frame| !rounds.holds(frame)).collect();
+                if !due.is_empty() && to_replica.send(&due).await.is_err() {
                     return;
                 }
             }
@@ -131,7 +152,7 @@ impl Relay {
             }
         };
         tokio::select! {
-            () = requests => {}
+            ((), ()) = async { tokio::join!(reading, requests) } => {}
             () = responses => {}
         }
     }

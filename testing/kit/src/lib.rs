@@ -6,8 +6,8 @@
 //!
 //! Three parts need more dependencies, so each has a feature of the same name. `program` runs the
 //! `outvote` program as a user does, and panics on failure. `impostor` forges a replica's
-//! responses. `cluster` controls replica processes for benchmarks and fault injection, and returns
-//! errors. It exists only on Unix.
+//! responses, and counts round trips with `rounds`. `cluster` controls replica processes for
+//! benchmarks and fault injection, and returns errors. It exists only on Unix.
 
 mod wait;
 
@@ -27,6 +27,8 @@ pub mod cluster;
 pub mod impostor;
 #[cfg(feature = "program")]
 mod program;
+#[cfg(feature = "impostor")]
+pub mod rounds;
 
 pub use child::{KillOnDrop, signal};
 pub use file_search::{contains_bytes, files_containing};

@@ -11,6 +11,7 @@ use outvote::protocol::Operation;
 use outvote::{Answer, Digest, KeyFile, KeyRole, NodeDir, read_committee};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_testkit::impostor::{Impostor, Original, Script};
+use outvote_testkit::rounds::Rounds;
 use outvote_testkit::{Demo, Ended, contains_bytes};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -41,6 +42,7 @@ struct Shared {
 pub(super) struct LyingReplicas<'a> {
     demo: &'a Demo,
     shared: Arc<Mutex<Shared>>,
+    pub(super) rounds: Arc<Rounds>,
     _impostors: Vec<Impostor>,
     _runtime: Runtime,
 }
@@ -61,6 +63,7 @@ impl<'a> LyingReplicas<'a> {
         fs::write(demo.stage.path(DECEIVED).join("committee.toml"), text).unwrap();
         let runtime = Runtime::new().unwrap();
         let shared = Arc::<Mutex<Shared>>::default();
+        let rounds = Arc::<Rounds>::default();
         let start = |(id, listener): (u16, TcpListener)| {
             let _inside = runtime.enter();
             let home = NodeDir::new(demo.replica_dir(usize::from(id)));
@@ -70,11 +73,11 @@ impl<'a> LyingReplicas<'a> {
                 link_key: KeyFile::load(&home.link_key(), KeyRole::Link).unwrap(),
                 consensus_key: KeyFile::load(&home.consensus_key(), KeyRole::Consensus).unwrap(),
             };
-            let script = Arc::new(ChatScript(Arc::clone(&shared)));
+            let script = Arc::new(ChatScript(Arc::clone(&shared), Arc::clone(&rounds)));
             Impostor::start(&file.committee, &addresses, original, listener, script)
         };
         let impostors = (0..).zip(listeners).map(start).collect();
-        Self { demo, shared, _impostors: impostors, _runtime: runtime }
+        Self { demo, shared, rounds, _impostors: impostors, _runtime: runtime }
     }
 
     /// From now on every replica changes its responses in this way. The lie must be deterministic,
@@ -124,6 +127,11 @@ impl<'a> LyingReplicas<'a> {
         self.shared.lock().unwrap().queries.values().filter(|query| is_counted(query)).count()
     }
 
+    /// Returns the latest frames between the replicas and the deceived clients, newest first.
+    pub(super) fn latest_frames(&self, count: usize) -> Vec<Vec<u8>> {
+        self.shared.lock().unwrap().traffic.iter().rev().take(count).cloned().collect()
+    }
+
     /// Returns true if these bytes passed between any replica and a deceived client.
     pub(super) fn has_seen(&self, bytes: &[u8]) -> bool {
         let shared = self.shared.lock().unwrap();
@@ -136,7 +144,7 @@ fn arguments<'a>(name: &'a str, words: &[&'a str]) -> Vec<&'a str> {
 }
 
 /// Records the chat's traffic, and applies the current lie.
-struct ChatScript(Arc<Mutex<Shared>>);
+struct ChatScript(Arc<Mutex<Shared>>, Arc<Rounds>);
 
 impl Script for ChatScript {
     fn frame(&self, frame: &[u8]) {
@@ -167,9 +175,13 @@ impl Script for ChatScript {
         self.0.lock().unwrap().altered += 1;
         Some(Answer::done(forged.encode()))
     }
+
+    fn rounds(&self) -> &Rounds {
+        &self.1
+    }
 }
 
-fn unsigned(query: &[u8]) -> Option<ChatQuestion> {
+pub(super) fn unsigned(query: &[u8]) -> Option<ChatQuestion> {
     match ChatQuestion::decode(query).ok()? {
         ChatQuestion::Signed { question: inner, .. } | ChatQuestion::Vouched { question: inner, .. } => {
             unsigned(&inner)
