@@ -1,6 +1,7 @@
 //! Sends many messages to an encrypted room, several per request. K8: each request is encrypted
 //! just before it is sent.
 
+use super::pace::{OVERHEAD_BYTES, size_of_operation};
 use super::retry::{Persistence, retry};
 use crate::e2ee::{Device, encrypt_file};
 use crate::error::Error;
@@ -12,9 +13,6 @@ use outvote_sdk::Answer;
 use outvote_sdk::protocol::{Blob, BoundedVec, encode};
 use outvote_sdk::unstable::requests::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
 use std::collections::VecDeque;
-
-/// The size reserved for encoding overhead, once per operation and once per request.
-const OVERHEAD_BYTES: usize = 256;
 
 /// Messages and files for one encrypted room, such as an import's.
 pub(super) struct EncryptedBatch {
@@ -33,9 +31,10 @@ impl EncryptedBatch {
         self.remaining.len()
     }
 
-    /// Encrypts as many of the remaining operations as fit in one request.
-    pub(super) async fn next_request(&self, session: &ChatSession) -> Result<Envelope, Error> {
-        retry(session, Persistence::WhileOutdated, || self.encrypt_next(session)).await
+    /// Encrypts as many of the remaining operations as fit in a request of `limit` bytes, and at
+    /// least one.
+    pub(super) async fn next_request(&self, session: &ChatSession, limit: usize) -> Result<Envelope, Error> {
+        retry(session, Persistence::WhileOutdated, || self.encrypt_next(session, limit)).await
     }
 
     /// Takes the results of the last request, and removes and returns the operations that are
@@ -54,7 +53,7 @@ impl EncryptedBatch {
             .map_while(|answer| Some((self.remaining.pop_front()?, answer)))
     }
 
-    async fn encrypt_next(&self, session: &ChatSession) -> Result<Envelope, Error> {
+    async fn encrypt_next(&self, session: &ChatSession, limit: usize) -> Result<Envelope, Error> {
         let device = Device::for_session(session).await?;
         let state = device.prepare_key(session, &self.room).await?;
         let mut operations = Vec::new();
@@ -65,8 +64,8 @@ impl EncryptedBatch {
             {
                 *content = Blob::new(device.encrypt(&state, content)?).ok_or_else(unexpected_response)?;
             }
-            bytes += OVERHEAD_BYTES + planned.operation.encode().len();
-            if bytes > MAX_REQUEST_BYTES {
+            bytes += size_of_operation(&planned);
+            if bytes > limit.min(MAX_REQUEST_BYTES) && !operations.is_empty() {
                 break;
             }
             operations.push(planned);

@@ -5,6 +5,7 @@
 
 use super::batch::EncryptedBatch;
 use super::import_blob::BlobSender;
+use super::pace::{Pace, size_of_operation};
 use super::pipeline::{Pipeline, RequestResult, cancel_pending};
 use super::retry::RETRY_DELAY;
 use crate::error::{Error, ErrorKind};
@@ -20,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::take;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 /// The error code for creating a room that already exists.
 const ROOM_EXISTS: &str = "room-exists";
@@ -264,8 +265,12 @@ pub(super) async fn send_envelopes(
     }
 }
 
-/// Keeps up to `window` requests in flight. Each envelope belongs to a fixed nonce, so the order is
-/// kept even if the client does not accept a submission at first.
+fn size_of_envelope(envelope: &Envelope) -> usize {
+    envelope.operations.iter().map(size_of_operation).sum()
+}
+
+/// Keeps up to `window` requests in flight, and fewer on a slow network. Each envelope belongs to a
+/// fixed nonce, so the order is kept even if the client does not accept a submission at first.
 async fn send_unencrypted(
     pipeline: &Pipeline<'_>,
     envelopes: Arc<[Envelope]>,
@@ -274,6 +279,8 @@ async fn send_unencrypted(
     mut on_progress: impl FnMut(usize),
 ) -> Result<(), Error> {
     let first = Nonce(outcome.requests + 1);
+    let sizes: Vec<usize> = envelopes.iter().map(size_of_envelope).collect();
+    let mut pace = Pace::default();
     let mut in_flight = VecDeque::new();
     let mut done = 0;
     let mut operations_done = 0;
@@ -284,10 +291,22 @@ async fn send_unencrypted(
             if envelopes[done..done + in_flight.len()].last().is_some_and(Envelope::opens_room) {
                 break;
             }
-            in_flight.push_back(pipeline.start_by_nonce(Arc::clone(&envelopes), first));
+            // The last request may exceed the limit, or large ones would never travel together.
+            let earlier: usize = sizes[done..done + in_flight.len()].iter().sum();
+            if earlier >= pace.bytes {
+                break;
+            }
+            let bytes = earlier + sizes[done + in_flight.len()];
+            in_flight.push_back((
+                pipeline.start_by_nonce(Arc::clone(&envelopes), first),
+                bytes,
+                Instant::now(),
+            ));
         }
-        let Some(submission) = in_flight.pop_front() else { break };
-        match outcome.finish(pipeline.wait(submission).await?, oldest.operations.len()) {
+        let Some((submission, bytes, started)) = in_flight.pop_front() else { break };
+        let result = pipeline.wait(submission).await?;
+        pace.on_outcome(bytes, started.elapsed());
+        match outcome.finish(result, oldest.operations.len()) {
             None => sleep(RETRY_DELAY).await,
             Some(answers) if matches!(answers.first(), Some(Answer::Refused { code, .. }) if code == ROOM_EXISTS) =>
             {
@@ -316,11 +335,16 @@ async fn send_encrypted(
     mut on_progress: impl FnMut(usize),
 ) -> Result<(), Error> {
     let total = batch.remaining();
+    let mut pace = Pace::default();
     while batch.remaining() > 0 {
         on_progress(total - batch.remaining());
-        let envelope = batch.next_request(pipeline.chat).await?;
+        let envelope = batch.next_request(pipeline.chat, pace.bytes).await?;
         let size = envelope.operations.len();
-        match outcome.finish(pipeline.wait(pipeline.start(envelope)).await?, size) {
+        let bytes = size_of_envelope(&envelope);
+        let started = Instant::now();
+        let result = pipeline.wait(pipeline.start(envelope)).await?;
+        pace.on_outcome(bytes, started.elapsed());
+        match outcome.finish(result, size) {
             None => sleep(RETRY_DELAY).await,
             Some(answers) => {
                 batch

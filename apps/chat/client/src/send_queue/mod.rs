@@ -5,7 +5,8 @@
 
 // `delivery` manages the queue, `attempt` makes one attempt, and `retry` repeats attempts. `import`
 // sends many messages at once through `pipeline`, and `batch` encrypts them. `import_blob` uploads
-// their large files. `hand_over` leaves texts with the replicas while there is no quorum.
+// their large files, and `pace` limits their rate. `hand_over` leaves texts with the replicas while
+// there is no quorum.
 mod attempt;
 mod batch;
 mod busy;
@@ -15,6 +16,7 @@ mod import;
 mod import_blob;
 mod new_room;
 mod order;
+mod pace;
 mod pipeline;
 mod retry;
 
