@@ -7,7 +7,7 @@ use crate::error::CommandError;
 use crate::output::CommandOutput;
 use crate::tui::Tui;
 use clap::{Args, Subcommand};
-use outvote_chat_client::rooms::{check_same_chat, parse_link};
+use outvote_chat_client::rooms::{Intent, check_same_chat, parse_link};
 use outvote_operator::unstable::commands::{Failure, HomeDir, runtime};
 use outvote_operator::unstable::console::Output;
 use outvote_operator::unstable::links::RelayOptions;
@@ -63,8 +63,11 @@ impl Chat {
                 return runtime.block_on(command.run(context.with_output(Output::Text)));
             }
         };
+        let intent = command.intent();
         let done = match command {
-            Command::History(command) => runtime.block_on(command.run(&context, output)),
+            Command::History(command) => {
+                runtime.block_on(run_with(&context, intent, command.run(&context, output)))
+            }
             Command::Tail(command) => {
                 let following = async {
                     let mut following = std::pin::pin!(command.run(&context, output));
@@ -77,15 +80,33 @@ impl Chat {
                 return done.map_err(|failure| runtime.block_on(context.explain_failure(failure)));
             }
             Command::Import(command) => return command.run(context, output),
-            command => runtime.block_on(command.run(&context)).and_then(|done| print(done, &context, output)),
+            command => {
+                let done = runtime.block_on(run_with(&context, intent, command.run(&context)));
+                done.and_then(|done| print(done, &context, output))
+            }
         };
-        let done = runtime.block_on(warn_after(&context, done));
-        if done.is_ok() && context.is_connected() {
-            runtime.block_on(send_earlier_messages(&context));
-            runtime.block_on(context.maintain_keys());
+        let intent = (done.is_ok() && context.is_connected()).then_some(Intent::Read);
+        let is_maintained = intent.is_some();
+        let done = runtime.block_on(run_with(&context, intent, async {
+            let done = warn_after(&context, done).await;
+            if is_maintained {
+                send_earlier_messages(&context).await;
+                context.maintain_keys().await;
+            }
+            done
+        }));
+        if is_maintained {
             runtime.block_on(ask_for_code(&context))?;
         }
         done.map_err(|failure| runtime.block_on(context.explain_failure(failure)))
+    }
+}
+
+/// Runs `work`, and asks its questions together if they are known.
+async fn run_with<T>(context: &CommandContext, intent: Option<Intent>, work: impl Future<Output = T>) -> T {
+    match intent {
+        Some(intent) => context.asking_ahead(intent, Box::pin(work)).await,
+        None => Box::pin(work).await,
     }
 }
 

@@ -10,7 +10,7 @@ use outvote_types::{Digest, Nonce, PublicKey, Quorum, ReplicaId, Request};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::time::Duration;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, SetOnce};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -35,6 +35,8 @@ pub struct Sender {
     outbox_file: PathBuf,
     /// A client without a session, whose queries consume no nonces.
     client: OnceCell<Client>,
+    /// Set once [`Sender::client`] has succeeded.
+    has_client: SetOnce<()>,
     complete: (PublicKey, Completer),
 }
 
@@ -68,6 +70,7 @@ impl Sender {
             outbox,
             outbox_file,
             client,
+            has_client: SetOnce::new(),
             complete: (PublicKey::default(), |_, _, _| ()),
         })
     }
@@ -96,7 +99,15 @@ impl Sender {
 
     /// Returns the client for queries and receipts, connecting if necessary. It consumes no nonces.
     pub async fn client(&self) -> Result<&Client, Error> {
-        self.client.get_or_try_init(|| self.dir.connect(None)).await
+        let client = self.client.get_or_try_init(|| self.dir.connect(None)).await?;
+        // This fails on all calls but the first.
+        let _ = self.has_client.set(());
+        Ok(client)
+    }
+
+    /// Waits until another call has connected, without starting to connect.
+    pub async fn until_client(&self) {
+        self.has_client.wait().await;
     }
 
     /// Deletes the identity's key and outbox, for example after its name was rejected.
@@ -107,7 +118,7 @@ impl Sender {
     }
 
     /// Returns the client once the replicas have reported the session's state.
-    async fn connected(&self) -> Result<&Client, Error> {
+    pub async fn connected(&self) -> Result<&Client, Error> {
         let client = self.client().await?;
         self.outbox.connect(client).await?;
         Ok(client)

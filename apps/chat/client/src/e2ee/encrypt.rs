@@ -2,7 +2,7 @@
 
 use super::device::Device;
 use super::maintenance::WEEK_US;
-use super::rotations::{stale_response, verification_failed};
+use super::rotations::{stale_response, status_query, verification_failed};
 use crate::error::Error;
 use crate::session::{ChatSession, DualInstant, Sent, unexpected_response};
 use crate::store::{RoomRecord, is_direct};
@@ -41,7 +41,7 @@ impl Device {
     /// K4: fetches and verifies a room's current key state. Returns `None` if the room is not
     /// encrypted.
     pub async fn key_state(&self, room: &str) -> Result<Option<KeyState>, Error> {
-        let queried_at = DualInstant::now();
+        let queried_at = self.reader.early.queried_at(&status_query(&[room]));
         let (mut statuses, sequence) = self.encryption_statuses(&[room]).await?;
         let Some(seal) = statuses.pop() else { return Ok(None) };
         let checked = self.catch_up(&seal).await?;

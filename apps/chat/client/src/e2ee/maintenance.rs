@@ -2,12 +2,14 @@
 
 use super::device::Device;
 use super::key_sharing::DAY_US;
+use super::rotations::status_query;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::{Changes, ChatSession};
-use crate::store::{Keyring, KeyringData, OwnSecret};
+use crate::store::{Hex, Keyring, KeyringData, OwnSecret};
+use outvote_chat_core::devices::Chain;
 use outvote_chat_core::sealed::{EncryptionStatus, KeyHistory, Rotation};
-use outvote_chat_core::{ChatOperation, ChatQuestion};
+use outvote_chat_core::{ChatOperation, ChatQuestion, MAX_PAGE, direct_name};
 use outvote_sdk::protocol::BoundedVec;
 use outvote_util::clock::now_us;
 use std::convert::Infallible;
@@ -87,7 +89,7 @@ async fn watch_keys(session: &ChatSession) -> Result<Changes, Error> {
     let reader = session.reader().await?;
     let queries = match Device::of(&reader) {
         Some(device) => vec![
-            ChatQuestion::Seals { rooms: BoundedVec::default() },
+            status_query(&[]),
             ChatQuestion::Devices {
                 people: BoundedVec::truncated(vec![device.lists(&device.person().await?).wanted()]),
             },
@@ -96,6 +98,27 @@ async fn watch_keys(session: &ChatSession) -> Result<Changes, Error> {
         None => Vec::new(),
     };
     Ok(reader.changes(queries, POLL_INTERVAL))
+}
+
+/// Returns the queries of a short-lived client's maintenance that finds nothing to do.
+pub(crate) fn maintenance_queries(keyring: &Keyring) -> Vec<ChatQuestion> {
+    let mut queries = vec![status_query(&[])];
+    let Some(me) = keyring.person() else { return queries };
+    let lists = keyring.read(|data| data.lists.get(&me.to_hex()).and_then(Hex::read::<Chain>));
+    let wanted = lists.unwrap_or_else(|| Chain::new(me)).wanted();
+    queries.push(ChatQuestion::Devices { people: BoundedVec::truncated(vec![wanted]) });
+    let notebook = direct_name(&me, &me);
+    if keyring.room(&notebook, |data| data.progress.rotations > 0) {
+        let starts =
+            keyring.read(|data| [Some(data.notebook), data.pins.is_enforced.then_some(data.pins.next)]);
+        queries.extend(starts.into_iter().flatten().map(|from| ChatQuestion::Entries {
+            room: notebook.clone(),
+            before: None,
+            after: Some(from.wrapping_sub(1)),
+            limit: MAX_PAGE,
+        }));
+    }
+    queries
 }
 
 /// Returns false if some of the work has failed or is not due yet, so that a later run must do it.
@@ -197,11 +220,20 @@ impl Device {
     pub(crate) async fn refresh_device_key(&self, session: &ChatSession) -> Result<[u8; 32], Error> {
         let _renewal = session.key_renewal.lock().await;
         let person = self.person().await?;
-        self.fetch_lists([person].into()).await?;
-        let (current, version) = self
-            .lists(&person)
-            .key(&self.key())
-            .map_or(([0; 32], 0), |known| (known.encryption_key, known.version));
+        let listed = || {
+            let lists = self.lists(&person);
+            lists.key(&self.key()).map_or(([0; 32], 0), |known| (known.encryption_key, known.version))
+        };
+        let fetch = || self.fetch_lists([person].into());
+        let is_early = self.reader.early.has(|query| matches!(query, ChatQuestion::Devices { .. }));
+        fetch().await?;
+        // Another process may have renewed the key since an early response was requested. That
+        // response must neither cause a warning, nor the deletion of a secret that is still needed.
+        if is_early && !self.has_only_secret_of(listed().0)? {
+            self.reader.early.discard();
+            fetch().await?;
+        }
+        let (current, version) = listed();
         // The key's secret and version are on disk before the key is submitted.
         let (key, warning) = self.keyring.update(|data| data.next_encryption_key(current, version))?;
         if let Some(warning) = warning {
@@ -213,6 +245,14 @@ impl Device {
             self.keyring.update(|data| data.next_encryption_key(key, version))?;
         }
         Ok(key)
+    }
+
+    /// Returns true if the keyring file has the secret of this encryption key, and no other.
+    fn has_only_secret_of(&self, key: [u8; 32]) -> Result<bool, Error> {
+        self.keyring.reload()?;
+        Ok(self
+            .keyring
+            .read(|data| matches!(&data.secrets[..], [only] if only.encryption_key() == Some(key))))
     }
 
     /// K11: warns if this device's key has signed one of the verified rotations after number

@@ -34,3 +34,5 @@ pub(crate) use decrypt::HIDDEN_CONTENT;
 pub use device::Device;
 pub use encrypt::KeyState;
 pub(crate) use encrypt::encrypt_file;
+pub(crate) use maintenance::maintenance_queries;
+pub(crate) use rotations::status_query;

@@ -44,6 +44,13 @@ pub(crate) fn verification_failed(stop: VerificationError) -> Error {
     }
 }
 
+/// Returns the query for the encryption status of these rooms, or of all the user's rooms.
+pub(crate) fn status_query(rooms: &[&str]) -> ChatQuestion {
+    ChatQuestion::Seals {
+        rooms: BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect()),
+    }
+}
+
 /// Returns the room keys that `secrets` can unwrap from the rotations after number `after`.
 pub(super) fn unwrap_keys(
     checked: &KeyHistory,
@@ -94,8 +101,7 @@ impl Device {
         &self,
         rooms: &[&str],
     ) -> Result<(Vec<EncryptionStatus>, Sequence), Error> {
-        let requested = BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect());
-        match self.reader.query(&ChatQuestion::Seals { rooms: requested }).await {
+        match self.reader.query(&status_query(rooms)).await {
             Ok((ChatAnswer::Seals { seals }, sequence))
                 if rooms.is_empty() || seals.iter().all(|status| rooms.contains(&&*status.room)) =>
             {

@@ -1,9 +1,11 @@
 //! Finds the users that a text mentions with `@`.
 
-use crate::e2ee::Device;
+use crate::e2ee::{Device, status_query};
 use crate::session::ChatSession;
+use crate::store::Keyring;
+use futures_util::future::join_all;
 use outvote_chat_core::view::{after_mention_marks, name_at, split_tag};
-use outvote_chat_core::{Invitation, MAX_NOTIFIED, PersonInRoom, composed, is_name};
+use outvote_chat_core::{ChatQuestion, Invitation, MAX_NOTIFIED, MAX_PAGE, PersonInRoom, composed, is_name};
 use outvote_sdk::PublicKey;
 
 /// The maximum number of words in a name that is looked up.
@@ -22,14 +24,21 @@ pub(crate) async fn mentioned_in(session: &ChatSession, room: &str, text: &str) 
     let Ok(reader) = session.reader().await else { return Vec::new() };
     let Some(device) = Device::of(&reader) else { return Vec::new() };
     let Ok(room) = session.confirm_room(room).await else { return Vec::new() };
+    let exact_users = async {
+        // A lookup shows the words after the `@` to the replicas, so an error here forbids it too.
+        // In a public room they see the whole text anyway.
+        let may_look_up = device.keyring.is_public(&room)
+            || !device.keyring.is_encrypted(&room)
+                && matches!(device.requires_encryption(&room).await, Ok(false));
+        let lookups: Vec<_> = marked.iter().map(|rest| exact_user_at(session, rest)).collect();
+        if may_look_up { Some(join_all(lookups).await) } else { None }
+    };
+    let (members, exact_users) = tokio::join!(reader.members(&room), exact_users);
     // If the member list is unavailable, exact names still match in an unencrypted room.
-    let (members, _) = reader.members(&room).await.unwrap_or_default();
-    // A lookup shows the words after the `@` to the replicas, so an error here forbids it too.
-    let may_look_up = matches!(device.requires_encryption(&room).await, Ok(false));
+    let (members, _) = members.unwrap_or_default();
     let mut found = Vec::new();
-    for rest in marked {
-        let exact =
-            if may_look_up { exact_user_at(session, rest).await } else { exact_member_at(rest, &members) };
+    for (at, rest) in marked.iter().enumerate() {
+        let exact = exact_users.as_ref().map_or_else(|| exact_member_at(rest, &members), |users| users[at]);
         let named = [member_at(rest, &members), exact];
         // On a tie `max_by_key` returns the last element, so the exact match wins.
         found.extend(named.into_iter().flatten().max_by_key(|(length, _)| *length).and_then(|(_, key)| key));
@@ -37,6 +46,27 @@ pub(crate) async fn mentioned_in(session: &ChatSession, room: &str, text: &str) 
     found.sort_unstable();
     found.dedup();
     found
+}
+
+/// Returns the queries with which [`mentioned_in`] begins in a room that this device knows.
+pub(super) fn mention_queries(keyring: &Keyring, room: &str, text: &str) -> Vec<ChatQuestion> {
+    let marked: Vec<&str> = after_mention_marks(text).take(MAX_NOTIFIED).collect();
+    if marked.is_empty() {
+        return Vec::new();
+    }
+    let mut queries = vec![ChatQuestion::People { room: room.into(), after: None, limit: MAX_PAGE }];
+    if keyring.is_public(room) {
+        let verified = keyring.verified_names();
+        let names =
+            marked.into_iter().flat_map(names_at).map(|name| split_tag(name).map_or(name, |(name, _)| name));
+        let unknown = names.filter(|name| verified.key_of(name).is_none());
+        queries.extend(unknown.map(|name| ChatQuestion::IdentityByName { name: name.into() }));
+        if queries.len() > 1 {
+            // K13: the rosters are brought up to date before the replicas' word on a name counts.
+            queries.push(status_query(&[]));
+        }
+    }
+    queries
 }
 
 /// The length of a matched name in characters, and its user's key. The key is `None` if the tag
@@ -61,8 +91,9 @@ fn exact_member_at(rest: &str, members: &[PersonInRoom]) -> Option<Named> {
 }
 
 async fn exact_user_at(session: &ChatSession, rest: &str) -> Option<Named> {
-    for name in names_at(rest) {
-        match session.find_person(name).await {
+    let lookups = names_at(rest).map(|name| async move { (name, session.find_person(name).await) });
+    for (name, found) in join_all(lookups.collect::<Vec<_>>()).await {
+        match found {
             Err(unknown) if unknown.is_rejection() => {}
             found => return Some((name.chars().count(), found.ok())),
         }

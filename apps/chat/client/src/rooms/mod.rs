@@ -9,6 +9,7 @@ mod compose;
 mod delete;
 mod download;
 mod follow;
+mod intent;
 mod join;
 mod list;
 mod measured_file;
@@ -30,6 +31,7 @@ mod upload;
 
 pub use crate::store::RoomNames;
 pub use follow::NewEntries;
+pub use intent::Intent;
 pub use join::{
     check_same_chat, install_committee, is_link_newer, locator_in, parse_link, refresh_committee,
 };

@@ -44,6 +44,9 @@ pub(crate) async fn flush(session: &ChatSession) -> Result<(), Error> {
     Box::pin(session.wait_for_stores()).await?;
     let sender = session.sender()?;
     let before = sender.waiting()?;
+    if !before.is_empty() {
+        session.early.discard();
+    }
     // Poll, because `Sender::flush` skips requests that other tasks are handling.
     let is_left = || Ok::<_, Error>(sender.waiting()?.iter().any(|operation| before.contains(operation)));
     while is_left()? {

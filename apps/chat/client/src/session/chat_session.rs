@@ -1,5 +1,6 @@
 //! A chat session: the user, the directory and the connections to the replicas.
 
+use super::early_responses::EarlyResponses;
 use super::frontend::Frontend;
 use super::mark_sender::MarkSender;
 use super::profile_cache::Profiles;
@@ -41,6 +42,7 @@ pub struct ChatSession {
     pub(crate) name: Option<String>,
     pub(crate) frontend: Arc<dyn Frontend>,
     pub(super) connection: OnceCell<Client>,
+    pub(crate) early: Arc<EarlyResponses>,
     pub(super) sender: OnceLock<Arc<Sender>>,
     keyring: OnceLock<Arc<Keyring>>,
     decryption: Arc<Mutex<DecryptionContext>>,
@@ -74,6 +76,7 @@ impl ChatSession {
             name,
             frontend,
             connection: OnceCell::new(),
+            early: Arc::default(),
             sender: OnceLock::new(),
             keyring: OnceLock::new(),
             decryption: Arc::default(),
@@ -103,6 +106,7 @@ impl ChatSession {
         let session = Self {
             connection: OnceCell::new_with(Some(self.client().await?.clone())),
             decryption: Arc::clone(&self.decryption),
+            early: Arc::clone(&self.early),
             rules_seen: Arc::clone(&self.rules_seen),
             ..Self::new(self.dir.clone(), self.name.clone(), Arc::clone(&self.frontend))
         };
@@ -132,6 +136,7 @@ impl ChatSession {
         reader.clusters = self.clusters()?.into();
         reader.keyring = self.keyring()?;
         reader.decryption = Arc::clone(&self.decryption);
+        reader.early = Arc::clone(&self.early);
         reader.profile_cache = Arc::clone(&self.profile_cache);
         if reader.keys.is_none() && reader.is_invitation_only().await? {
             let committee = &reader.client.committee().committee;

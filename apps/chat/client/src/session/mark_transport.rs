@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
-/// How long the first `f + 1` replicas may take to respond.
+/// How long the first `f + 1` replicas may take to respond, besides the round trips.
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// How much longer the other replicas get, which may be asleep.
 const GRACE: Duration = Duration::from_millis(50);
@@ -63,7 +63,9 @@ impl Reader {
             let messages: Vec<Vec<u8>> = messages.iter().map(encode).collect();
             asking.spawn(async move { send_route_messages(&client, replica, &messages).await });
         }
-        let mut end = Instant::now() + TIMEOUT;
+        // The connection needs two round trips, and each message one.
+        let round_trips = u32::try_from(messages.len() + 2).unwrap_or(u32::MAX);
+        let mut end = Instant::now() + TIMEOUT + self.client.round_trip() * round_trips;
         let mut found = Vec::new();
         while let Ok(Some(finished)) = timeout_at(end, asking.join_next()).await {
             let Ok(Some(responses)) = finished else { continue };

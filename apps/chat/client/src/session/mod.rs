@@ -32,6 +32,7 @@
 
 mod blobs;
 mod chat_session;
+mod early_responses;
 mod freshness;
 mod frontend;
 mod idle_connections;

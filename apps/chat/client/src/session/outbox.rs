@@ -188,6 +188,11 @@ impl ChatSession {
         let payload = operation.encode();
         let ready = Box::pin(self.wait_until_writable());
         let finished = self.sender()?.submit_by(author, payload.clone(), ready).await.and_then(settled);
+        // A new message changes nothing that was asked early. A rejection shows that something has.
+        let is_message = matches!(operation, ChatOperation::Post { .. } | ChatOperation::PostContent { .. });
+        if !is_message || finished.is_err() {
+            self.early.discard();
+        }
         let (request_id, committed) = finished.map_err(|error| self.explain(error.into()))?;
         let answer = committed.answer().ok_or_else(unexpected_response)?;
         let answer = parse_answer(answer).map_err(|error| self.explain(error))?;

@@ -14,11 +14,13 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// How long a roll call waits for the connections, and then for a quorum's responses.
 const ROLL_CALL_TIMEOUT: Duration = Duration::from_millis(1_200);
+/// On a slow network, it waits this many round trips for the responses instead.
+const ROLL_CALL_ROUND_TRIPS: u32 = 4;
 /// How long the result of a roll call is reused.
 const ROLL_CALL_LIFETIME: Duration = Duration::from_secs(2);
 /// The pause before a replica is asked again whose connection is not open yet.
 const CONNECTION_POLL: Duration = Duration::from_millis(20);
-/// How long a replica may take for all messages to its store.
+/// How long a replica may take for all messages to its store, besides their round trips.
 const STORE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The latest roll call. Open connections prove nothing, because a suspended replica keeps them.
@@ -79,11 +81,11 @@ impl ChatSession {
         for &replica in &roll_call.present {
             let client = client.clone();
             let messages: Vec<Vec<u8>> = messages.iter().map(encode).collect();
+            // The connection needs two round trips, and each message one.
+            let round_trips = u32::try_from(messages.len() + 2).unwrap_or(u32::MAX);
+            let limit = STORE_TIMEOUT.saturating_add(client.round_trip().saturating_mul(round_trips));
             asking.spawn(async move {
-                Some((
-                    replica,
-                    timeout(STORE_TIMEOUT, send_route_messages(&client, replica, &messages)).await.ok()??,
-                ))
+                Some((replica, timeout(limit, send_route_messages(&client, replica, &messages)).await.ok()??))
             });
         }
         let mut all: Vec<_> = asking.join_all().await.into_iter().flatten().collect();
@@ -109,7 +111,7 @@ async fn responding(client: &Client, sizes: Quorum) -> Vec<ReplicaId> {
             replica
         });
     }
-    let end = Instant::now() + ROLL_CALL_TIMEOUT;
+    let end = Instant::now() + ROLL_CALL_TIMEOUT.max(client.round_trip() * ROLL_CALL_ROUND_TRIPS);
     let mut present = Vec::new();
     while present.len() < sizes.quorum()
         && let Ok(Some(Ok(replica))) = timeout_at(end, asking.join_next()).await

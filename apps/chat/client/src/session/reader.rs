@@ -1,6 +1,7 @@
 //! Sends queries to the chat as a particular user. Data that is restricted to members requires a
 //! member's signature.
 
+use super::early_responses::EarlyResponses;
 use super::frontend::Frontend;
 use super::idle_connections::IdleConnections;
 use super::profile_cache::Profiles;
@@ -63,6 +64,7 @@ pub struct Reader {
     /// The IDs of this cluster and of the earlier clusters whose state it took over.
     pub(crate) clusters: Arc<[Digest]>,
     pub(super) profile_cache: Arc<tokio::sync::Mutex<Profiles>>,
+    pub(crate) early: Arc<EarlyResponses>,
     pub(super) clients: Domain,
     origin: SequenceOffset,
     dir: ClientDir,
@@ -91,6 +93,7 @@ impl Reader {
             first_unread: Arc::default(),
             clusters,
             profile_cache: Arc::default(),
+            early: Arc::default(),
             clients,
             origin: dir.origin(),
             dir: dir.clone(),
@@ -224,7 +227,10 @@ impl Reader {
             let Some(signed) = self.signed(query, queried_at) else {
                 return query_unsigned(&self.client, query).await;
             };
-            let QueryResponse { answer, sequence, .. } = self.client.query_stale(signed.encode()).await?;
+            let QueryResponse { answer, sequence, .. } = match self.early.take(query).await {
+                Some(response) => response,
+                None => self.client.query_stale(signed.encode()).await?,
+            };
             self.responses.note(sequence);
             let code = match ChatAnswer::parse(&answer) {
                 Err(ChatError::Refused { code, .. }) => code,

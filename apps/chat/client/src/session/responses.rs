@@ -26,11 +26,15 @@ pub(crate) async fn query_unsigned(
 
 /// Returns the chat's rules version. Version 1 is recognised by not understanding the query.
 pub(super) async fn rules_version(client: &Client) -> Result<u16, Error> {
-    let response = client.query_stale(ChatQuestion::Rules {}.encode()).await?;
-    Ok(match ChatAnswer::parse(&response.answer) {
+    Ok(version_in(&client.query_stale(ChatQuestion::Rules {}.encode()).await?))
+}
+
+/// Returns the rules version from the response to an unsigned `Rules` query.
+pub(super) fn version_in(response: &QueryResponse) -> u16 {
+    match ChatAnswer::parse(&response.answer) {
         Ok(ChatAnswer::Rules { version, .. }) => version,
         _ => 1,
-    })
+    }
 }
 
 /// Returns the error for a request that has to wait for the newest rules version.

@@ -1,10 +1,10 @@
 //! G2: holds back all writes until the chat has the newest rules version.
 
 use super::chat_session::ChatSession;
-use super::responses::{rules_version, upgrade_required};
+use super::responses::{rules_version, upgrade_required, version_in};
 use crate::error::Error;
 use crate::notice::Notice;
-use outvote_chat_core::NEWEST_RULES;
+use outvote_chat_core::{ChatQuestion, NEWEST_RULES};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -18,10 +18,20 @@ impl ChatSession {
     /// Returns true if the chat does not have the newest rules version yet. An upgrade is
     /// permanent, so this sends no more queries once it has returned false.
     pub(crate) async fn is_upgrading(&self) -> Result<bool, Error> {
-        if self.rules_seen.load(Ordering::Relaxed) < NEWEST_RULES {
-            self.rules_seen.fetch_max(rules_version(self.client().await?).await?, Ordering::Relaxed);
+        if !self.knows_newest_rules() {
+            let client = self.client().await?;
+            let version = match self.early.take(&ChatQuestion::Rules {}).await {
+                Some(response) => version_in(&response),
+                None => rules_version(client).await?,
+            };
+            self.rules_seen.fetch_max(version, Ordering::Relaxed);
         }
         Ok(self.was_upgrading())
+    }
+
+    /// Returns true if the replicas have reported the newest rules version to this session.
+    pub(crate) fn knows_newest_rules(&self) -> bool {
+        self.rules_seen.load(Ordering::Relaxed) >= NEWEST_RULES
     }
 
     /// Returns the last result of `is_upgrading`, or false if there is none.

@@ -10,6 +10,7 @@ use crate::error::CommandError;
 use crate::import::Import;
 use crate::output::CommandOutput;
 use clap::Subcommand;
+use outvote_chat_client::rooms::Intent;
 use std::pin::Pin;
 
 // The variants have no doc comments, because clap would show those instead of each command's own
@@ -67,6 +68,28 @@ type RunningCommand<'a> =
     Pin<Box<dyn Future<Output = Result<CommandOutput, CommandError>> + std::marker::Send + 'a>>;
 
 impl Command {
+    /// Returns what the command will ask the replicas, for the common commands of an existing user.
+    pub(crate) fn intent(&self) -> Option<Intent> {
+        match self {
+            Self::Send(command) => command.intent(),
+            Self::History(command) => Some(command.intent()),
+            Self::Reply(_)
+            | Self::React(_)
+            | Self::Edit(_)
+            | Self::Direct(_)
+            | Self::Poll(_)
+            | Self::Vote(_) => Some(Intent::Post { room: String::new(), text: String::new() }),
+            Self::Create(_)
+            | Self::Rename(_)
+            | Self::Leave(_)
+            | Self::Invite(_)
+            | Self::Remove(_)
+            | Self::Delete(_) => Some(Intent::Change),
+            Self::Rooms(_) | Self::Members(_) | Self::Show(_) => Some(Intent::Read),
+            _ => None,
+        }
+    }
+
     /// Runs a command that produces a single result, and replaces the IDs of encrypted rooms in
     /// that result with their local names.
     pub(crate) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {

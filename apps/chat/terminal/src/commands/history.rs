@@ -8,7 +8,7 @@ use outvote::protocol::Sequence;
 use outvote_chat::terminal::escape_lines;
 use outvote_chat::view::Item;
 use outvote_chat::{ChatAnswer, ChatQuestion};
-use outvote_chat_client::rooms::Pages;
+use outvote_chat_client::rooms::{Intent, Pages};
 use outvote_chat_client::session::unexpected_response;
 use outvote_operator::unstable::console::{self, Output};
 use std::io::{ErrorKind, Write as _, stdout};
@@ -37,6 +37,11 @@ pub(crate) struct History {
 }
 
 impl History {
+    pub(super) fn intent(&self) -> Intent {
+        let is_latest = self.before.is_none() && self.before_message.is_none();
+        if is_latest { Intent::ReadRoom(self.room.clone()) } else { Intent::Read }
+    }
+
     pub(crate) async fn run(self, context: &CommandContext, output: Output) -> Result<(), CommandError> {
         let reader = context.reader().await?;
         let room = context.resolve_room(&self.room).await?;

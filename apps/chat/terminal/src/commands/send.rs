@@ -10,6 +10,7 @@ use crate::pending::receipt_command;
 use clap::Args;
 use outvote_chat::ChatAnswer;
 use outvote_chat::terminal::escape_name;
+use outvote_chat_client::rooms::Intent;
 use outvote_chat_client::session::{Sent, unexpected_response};
 use outvote_operator::unstable::commands::unless_stopped;
 use outvote_operator::unstable::console::{note, replace_file};
@@ -58,6 +59,12 @@ pub(crate) struct Send {
 }
 
 impl Send {
+    /// Returns `None` unless the command sends a text. An upload outlasts any early response.
+    pub(super) fn intent(&self) -> Option<Intent> {
+        let text = self.text.clone().filter(|_| self.file.is_none() && self.original.is_none())?;
+        Some(Intent::Post { room: self.room.clone()?, text })
+    }
+
     pub(super) async fn run(mut self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let Some(typed) = self.room.take() else { return send_pending(context).await };
         let text = self.text()?;

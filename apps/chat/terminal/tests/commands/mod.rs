@@ -35,6 +35,7 @@ mod strangers;
 mod tail;
 mod talking;
 mod texts;
+mod trips;
 mod tui;
 mod unchecked_media;
 mod upgrading;
