@@ -17,6 +17,9 @@ use std::time::Duration;
 /// How often a request is presented again while its receipt is missing.
 const PRESENT_INTERVAL: Duration = Duration::from_millis(500);
 
+/// A client with at most this many keys proves them before it knows that it has to.
+const EARLY_PROOFS_MAX: usize = 8;
+
 /// The key of a handle's session.
 pub(crate) struct Signer(AssertUnwindSafe<SessionKey>);
 
@@ -170,6 +173,8 @@ impl Driver {
             ToReplica::Query { query, .. } => presenter(query),
             ToReplica::WatchQuery { query, .. } => presenter(query),
             ToReplica::Watch(sessions) if slot.features.is_private => sessions.to_vec(),
+            // Waiting to hear whether the application is private would cost a round trip.
+            ToReplica::Session(session) if self.signers.len() <= EARLY_PROOFS_MAX => vec![*session],
             ToReplica::Session(session)
             | ToReplica::Ask { session, .. }
             | ToReplica::Receipt { session, .. }

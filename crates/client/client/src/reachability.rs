@@ -5,8 +5,9 @@ use crate::driver::Driver;
 use crate::heartbeat::Liveness;
 use std::time::Duration;
 
-/// The longest time that counts as a round trip. Anything longer is an outage.
-const MAX_ROUND_TRIP: Duration = Duration::from_secs(2);
+/// The longest time that counts as a round trip. A slower handshake has probably met a lost packet
+/// or a busy machine, and must not delay the client's retries for as long as it runs.
+const MAX_ROUND_TRIP: Duration = Duration::from_millis(400);
 /// The round trips of a new connection: one for TCP, and one for TLS.
 const HANDSHAKE_ROUND_TRIPS: u32 = 2;
 

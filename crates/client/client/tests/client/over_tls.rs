@@ -346,3 +346,12 @@ async fn submit_all(
     }
     finished
 }
+
+// R16: a private application ignores a lookup without the proof, which would cost a round trip.
+#[tokio::test]
+async fn a_client_proves_its_key_together_with_its_first_lookup() {
+    let replicas = start(&[], None);
+    let builder = Client::builder(replicas.file.clone()).identity(Arc::new(key(1))).connect_timeout(PATIENCE);
+    let _client = builder.connect().await.unwrap();
+    assert!(!replicas.state.lock().unwrap().connections.iter().any(|one| one.has_asked_unproven));
+}

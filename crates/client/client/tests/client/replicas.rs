@@ -37,6 +37,9 @@ pub(crate) struct Connection {
     follows: bool,
     /// Whether it is a link of the client, and no search for a later committee.
     pub(crate) is_link: bool,
+    has_proven_key: bool,
+    /// Whether the client asked for a nonce before it had proven a key.
+    pub(crate) has_asked_unproven: bool,
 }
 
 /// How the replicas treat watches.
@@ -153,6 +156,9 @@ impl State {
         // All may have fallen silent meanwhile.
         let Some(connection) = self.connections.get_mut(at) else { return };
         connection.is_link |= !matches!(message, ToReplica::GetGossip { .. });
+        connection.has_proven_key |= matches!(message, ToReplica::Introduce { .. });
+        connection.has_asked_unproven |=
+            matches!(message, ToReplica::Session(_)) && !connection.has_proven_key;
         let replica = connection.replica;
         if self.hung.contains(&replica) {
             return;
@@ -241,7 +247,14 @@ fn accept(state: &Arc<Mutex<State>>, replica: u16, connection: ClientConnection)
     }
     let at = {
         let mut state = state.lock().unwrap();
-        state.connections.push(Connection { replica, frames, follows: false, is_link: false });
+        state.connections.push(Connection {
+            replica,
+            frames,
+            follows: false,
+            is_link: false,
+            has_proven_key: false,
+            has_asked_unproven: false,
+        });
         state.connections.len() - 1
     };
     tokio::spawn(read(state.clone(), at, reader));
