@@ -5,7 +5,8 @@ use crate::e2ee::{maintenance_queries, status_query};
 use crate::error::Error;
 use crate::session::ChatSession;
 use crate::store::{Keyring, is_direct};
-use outvote_chat_core::{ChatQuestion, MAX_PAGE, direct_name};
+use outvote_chat_core::{ChatQuestion, MAX_PAGE, ReadMark, direct_name};
+use outvote_sdk::protocol::BoundedVec;
 
 /// What a short-lived client is about to do. A wrong guess costs only some unused queries.
 #[doc(hidden)]
@@ -17,6 +18,12 @@ pub enum Intent {
     Change,
     /// It shows the latest messages of a room, which is given as it was typed.
     ReadRoom(String),
+    /// It marks a room as read.
+    MarkRead(String),
+    /// It lists the members of a room.
+    ListMembers(String),
+    /// It lists the rooms.
+    ListRooms,
     /// It only reads, or does the maintenance that ends every command.
     Read,
 }
@@ -83,6 +90,31 @@ impl ChatSession {
                     |room| ChatQuestion::Entries { room, before: None, after: None, limit: MAX_PAGE };
                 queries.extend(local_room(keyring, typed).map(latest));
                 queries.push(ChatQuestion::Twins {});
+            }
+            Intent::MarkRead(typed) => {
+                let summary = |room| ChatQuestion::Summary { mark: ReadMark { room, next: u64::MAX } };
+                queries.extend(local_room(keyring, typed).map(summary));
+                // The second `Rules` gives the time for the signature that lists the user's marks.
+                queries.extend([ChatQuestion::Profiles { after: 0 }, ChatQuestion::Rules {}]);
+            }
+            Intent::ListMembers(typed) => {
+                if let Some(room) = local_room(keyring, typed) {
+                    if keyring.is_encrypted(&room) {
+                        queries.extend([status_query(&[&room]), ChatQuestion::Roster { room: room.clone() }]);
+                    }
+                    queries.push(ChatQuestion::People { room, after: None, limit: MAX_PAGE });
+                }
+                queries.push(ChatQuestion::Twins {});
+            }
+            Intent::ListRooms => {
+                // The command begins with the same queries as the maintenance.
+                queries.extend(maintenance_queries(keyring));
+                let seen = BoundedVec::truncated(self.read_marks().unwrap_or_default());
+                queries.extend([
+                    ChatQuestion::Rooms { as_key: keyring.person(), after: None, limit: MAX_PAGE },
+                    ChatQuestion::MyRooms { seen, limit: MAX_PAGE },
+                    ChatQuestion::Twins {},
+                ]);
             }
             Intent::Read => {}
         }

@@ -136,12 +136,12 @@ impl Wanted<'_> {
 /// If the replica has closed a kept connection, this fails, and the next round opens a new one.
 async fn ask(reader: Reader, replica: ReplicaId, message: Vec<u8>) -> Option<Response> {
     let exchange = async {
-        let mut connection = match reader.receipt_connections.take(replica, Instant::now()) {
+        let mut connection = match reader.route_connections.take(replica, Instant::now()) {
             Some(connection) => connection,
             None => RouteConnection::open(&reader.client, replica).await?,
         };
         let json = connection.call(&message).await?;
-        reader.receipt_connections.put(replica, connection, Instant::now());
+        reader.route_connections.put(replica, connection, Instant::now());
         Some(json)
     };
     serde_json::from_slice(&timeout(RESPONSE_TIMEOUT, exchange).await.ok()??).ok()

@@ -3,8 +3,9 @@
 use super::reader::Reader;
 use crate::error::{Error, ErrorKind};
 use outvote_chat_core::{ChatQuestion, Mark, StoreMessage};
+use outvote_sdk::committee::ReplicaId;
 use outvote_sdk::protocol::{BoundedVec, Domain, encode};
-use outvote_sdk::unstable::route_messages::send_route_messages;
+use outvote_sdk::unstable::route_messages::RouteConnection;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
@@ -50,6 +51,20 @@ impl Reader {
         Ok(signed_marks(listings.into_iter().flatten(), room, &self.clients))
     }
 
+    /// Sends messages to one replica, over the connection of the previous call if that is recent.
+    async fn call_routes(&self, replica: ReplicaId, messages: &[Vec<u8>]) -> Option<Vec<Vec<u8>>> {
+        let mut connection = match self.route_connections.take(replica, Instant::now()) {
+            Some(connection) => connection,
+            None => RouteConnection::open(&self.client, replica).await?,
+        };
+        let mut responses = Vec::new();
+        for message in messages {
+            responses.push(connection.call(message).await?);
+        }
+        self.route_connections.put(replica, connection, Instant::now());
+        Some(responses)
+    }
+
     /// Asks all replicas, and returns soon after `f + 1` have responded. One of those is honest,
     /// and sleeping replicas cause no delay. After `TIMEOUT`, a single response is enough.
     async fn ask_mark_stores<T: DeserializeOwned>(
@@ -59,9 +74,9 @@ impl Reader {
         let sizes = self.client.committee().committee.quorum().map_err(|_| no_response())?;
         let mut asking = JoinSet::new();
         for replica in sizes.members() {
-            let client = self.client.clone();
+            let reader = self.clone();
             let messages: Vec<Vec<u8>> = messages.iter().map(encode).collect();
-            asking.spawn(async move { send_route_messages(&client, replica, &messages).await });
+            asking.spawn(async move { reader.call_routes(replica, &messages).await });
         }
         // The connection needs two round trips, and each message one.
         let round_trips = u32::try_from(messages.len() + 2).unwrap_or(u32::MAX);

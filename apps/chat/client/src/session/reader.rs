@@ -69,8 +69,8 @@ pub struct Reader {
     origin: SequenceOffset,
     dir: ClientDir,
     pub(super) responses: Arc<ResponseRecord>,
-    /// The connections over which the latest receipts were fetched.
-    pub(crate) receipt_connections: Arc<IdleConnections<RouteConnection>>,
+    /// The connections over which the latest receipts and read marks were exchanged.
+    pub(crate) route_connections: Arc<IdleConnections<RouteConnection>>,
 }
 
 impl Reader {
@@ -98,7 +98,7 @@ impl Reader {
             origin: dir.origin(),
             dir: dir.clone(),
             responses: Arc::new(ResponseRecord::new(dir, cluster)),
-            receipt_connections: Arc::new(IdleConnections::new()),
+            route_connections: Arc::new(IdleConnections::new()),
         }
     }
 
@@ -282,8 +282,14 @@ impl Reader {
     }
 
     pub(super) async fn time(&self) -> Result<WallTime, Error> {
-        match query_unsigned(&self.client, &ChatQuestion::Rules {}).await? {
-            (ChatAnswer::Rules { time_us, .. }, _) => Ok(WallTime(time_us)),
+        let query = ChatQuestion::Rules {};
+        let early = self.early.take(&query).await.and_then(|response| parse_answer(&response.answer).ok());
+        let answer = match early {
+            Some(answer) => answer,
+            None => query_unsigned(&self.client, &query).await?.0,
+        };
+        match answer {
+            ChatAnswer::Rules { time_us, .. } => Ok(WallTime(time_us)),
             _ => Err(unexpected_response()),
         }
     }

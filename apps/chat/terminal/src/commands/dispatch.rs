@@ -85,7 +85,10 @@ impl Command {
             | Self::Invite(_)
             | Self::Remove(_)
             | Self::Delete(_) => Some(Intent::Change),
-            Self::Rooms(_) | Self::Members(_) | Self::Show(_) => Some(Intent::Read),
+            Self::Read(command) => Some(Intent::MarkRead(command.room.clone())),
+            Self::Members(command) => Some(Intent::ListMembers(command.room.clone())),
+            Self::Rooms(_) => Some(Intent::ListRooms),
+            Self::Show(_) => Some(Intent::Read),
             _ => None,
         }
     }

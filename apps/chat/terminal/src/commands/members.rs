@@ -22,7 +22,7 @@ use serde_json::json;
 #[command(after_help = "Example: outvote chat members lobby")]
 pub(crate) struct Members {
     /// The room whose members to list.
-    room: String,
+    pub(super) room: String,
 }
 
 /// Removes somebody from a room that you own or moderate.

@@ -18,7 +18,7 @@ use serde_json::json;
 #[command(after_help = "Example: outvote chat read lobby")]
 pub(crate) struct Read {
     /// The room, or @NAME for your direct messages with that person.
-    room: String,
+    pub(super) room: String,
 }
 
 /// Shows who has read a message, and who is typing in its room.

@@ -78,7 +78,7 @@ fn two_friends(demo: &Demo, replicas: &LyingReplicas<'_>) -> [&'static str; 4] {
 
 #[test]
 #[ignore = "slow"]
-fn send_takes_eleven_trips_in_every_kind_of_room_and_history_six() {
+fn send_takes_eleven_trips_in_every_kind_of_room_and_listings_six_or_eight() {
     let demo = Demo::shared(PROGRAM);
     let replicas = LyingReplicas::in_front_of(&demo);
     let [ada, ben, porch, plans] = two_friends(&demo, &replicas);
@@ -96,6 +96,14 @@ fn send_takes_eleven_trips_in_every_kind_of_room_and_history_six() {
     for room in [porch, plans] {
         assert_rounds(&replicas, ada, &["history", room], &[&format!("{MAINTENANCE} Entries Report Twins")]);
     }
+    assert_rounds(
+        &replicas,
+        ada,
+        &["members", plans],
+        &[&format!("{MAINTENANCE} People Roster Seals Twins")],
+    );
+    let listing = format!("{MAINTENANCE} Devices MyRooms Rooms Seals Twins");
+    assert_rounds(&replicas, ada, &["rooms"], &[&listing, "Titles"]);
 }
 
 // R17
