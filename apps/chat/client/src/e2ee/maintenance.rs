@@ -225,7 +225,10 @@ impl Device {
             lists.key(&self.key()).map_or(([0; 32], 0), |known| (known.encryption_key, known.version))
         };
         let fetch = || self.fetch_lists([person].into());
-        let is_early = self.reader.early.has(|query| matches!(query, ChatQuestion::Devices { .. }));
+        let is_early = self
+            .reader
+            .early
+            .has(|query| matches!(query, ChatQuestion::Devices { .. } | ChatQuestion::Seals { .. }));
         fetch().await?;
         // Another process may have renewed the key since an early response was requested. That
         // response must neither cause a warning, nor the deletion of a secret that is still needed.
