@@ -33,7 +33,8 @@ pub(crate) async fn warn_after(
     outcome: Result<(), CommandError>,
 ) -> Result<(), CommandError> {
     if context.is_connected() && outcome.as_ref().err().is_none_or(CommandError::is_rejection) {
-        timeout(TIMEOUT, notices(context)).await.unwrap_or_default().iter().for_each(|notice| note(notice));
+        let (found, _) = timeout(TIMEOUT, notices(context)).await.unwrap_or_default();
+        found.iter().for_each(|notice| note(notice));
     }
     outcome
 }
@@ -58,21 +59,28 @@ async fn warn_periodically(context: &CommandContext) -> Infallible {
     let mut changes = reader.changes(queries, POLL_INTERVAL);
     let mut report = BTreeSet::new();
     loop {
-        for notice in notices(context).await {
+        let (found, is_checked) = notices(context).await;
+        for notice in found {
             if report.insert(notice.clone()) {
                 note(&notice);
             }
         }
-        let _ = timeout(CHECK_INTERVAL, changes.changed()).await;
+        // The watch does not report a change again if its check has failed.
+        let pause = if is_checked { CHECK_INTERVAL } else { POLL_INTERVAL };
+        let _ = timeout(pause, changes.changed()).await;
     }
 }
 
-async fn notices(context: &CommandContext) -> Vec<String> {
-    let Ok(reader) = context.reader().await else { return Vec::new() };
-    let (Some(me), Ok(Some(report))) = (reader.key(), reader.own_devices().await) else { return Vec::new() };
+/// Returns the warnings, and false if the check has failed in a way that a retry may fix.
+async fn notices(context: &CommandContext) -> (Vec<String>, bool) {
+    let Ok(reader) = context.reader().await else { return (Vec::new(), false) };
+    let Ok(report) = reader.own_devices().await else { return (Vec::new(), false) };
+    let (Some(me), Some(report)) = (reader.key(), report) else { return (Vec::new(), true) };
     match DeviceState::verify(context, &reader, report).await {
-        Ok(own) => describe_warnings(&own, &me),
-        Err(failure) => vec![format!("your devices could not be checked: {failure}")],
+        Ok(own) => (describe_warnings(&own, &me), true),
+        Err(failure) => {
+            (vec![format!("your devices could not be checked: {failure}")], failure.is_rejection())
+        }
     }
 }
 
