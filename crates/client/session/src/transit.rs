@@ -13,6 +13,9 @@ const SLOWEST_BYTE_US: u64 = 8;
 const BULK_BYTES: u64 = 8 << 10;
 /// A write takes two and a half round trips, and three if a follower forwards it.
 const WRITE_ROUND_TRIPS: u64 = 4;
+/// The most that a request's size delays its broadcast. The client cannot tell a slow transfer from
+/// a hung leader, which is replaced only once the other replicas have the request.
+const MAX_BROADCAST_DELAY_MS: u64 = 4_000;
 /// The longest interval at which a query without responses is repeated.
 const MAX_REPEAT_MS: u64 = 2_000;
 
@@ -94,8 +97,9 @@ impl Pool {
         if pending.is_sent && !pending.is_deferred && (bytes >= BULK_BYTES || !wakes_followers) {
             let trips_ms = round_trip_ms.saturating_mul(WRITE_ROUND_TRIPS);
             pending.bytes_in_flight = bytes;
-            pending.transit_until =
-                after_ms(after_ms(now, trips_ms), self.transit.transfer_ms(bytes, quorum));
+            let limit_ms = if pending.is_broadcast { u64::MAX } else { MAX_BROADCAST_DELAY_MS };
+            let transfer_ms = self.transit.transfer_ms(bytes, quorum).min(limit_ms);
+            pending.transit_until = after_ms(after_ms(now, trips_ms), transfer_ms);
         }
     }
 

@@ -45,11 +45,12 @@ fn a_large_request_is_not_repeated_while_it_may_be_on_its_way() {
     let large = || vec![operation(&text); 40];
     let (mut pool, session) = distant(&cluster, 0, Some(Nonce(1)));
     let ticket = pool.submit(at(0), &session, large()).unwrap();
+    // The leader may hang, so the other replicas do not wait for the slowest transfer.
+    assert_eq!(copies(&mut pool, 0..4_000), 2);
+    assert_eq!(copies(&mut pool, 4_000..10_100), 4);
     // Five copies of 400 kB take 16 s at 1 Mbit/s. The caller retries at its deadline.
-    assert_eq!(copies(&mut pool, 0..10_100), 2);
     pool.retry(at(10_100), ticket).unwrap();
-    assert_eq!(copies(&mut pool, 10_100..16_000), 0);
-    assert_eq!(copies(&mut pool, 16_000..16_200), 4);
+    assert_eq!(copies(&mut pool, 10_100..20_000), 0);
 
     // A closed connection may have lost the request.
     let (mut pool, session) = distant(&cluster, 0, Some(Nonce(1)));
