@@ -52,6 +52,8 @@ pub use error::ClientError;
 #[doc(hidden)]
 pub use first_contact::{request_directory, request_epoch_proofs};
 pub use latest_committee::LatestCommittee;
+#[doc(hidden)]
+pub use outbox::{Ending, EntryId, Progress, TrackedRequest};
 pub use outbox::{Outbox, OutboxError, OutboxEvent, StoredRequest};
 pub use outvote_blobs::{Manifest, ManifestBuilder, ManifestError};
 pub use outvote_session::{

@@ -32,6 +32,7 @@ mod nesting;
 mod only_copies;
 mod open_files;
 mod outbox;
+mod outbox_file;
 mod outcomes;
 mod parameters;
 mod poison;

@@ -14,3 +14,4 @@ mod friends;
 mod in_memory;
 mod moving;
 mod released;
+mod shared_key;

@@ -2,8 +2,14 @@
 //! `vectors/outbox.json` ensure that an outbox in JavaScript follows the same rules.
 
 use super::entry_id::EntryId;
+use super::list::{Difference, Entry, List};
+use super::tracking::EndedRequest;
 use outvote_types::limits::NONCE_WINDOW;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// An upper bound of the size of an entry's fields in the file, without its operation and texts.
+pub(super) const ENTRY_BYTES: usize = 256;
 
 /// For this many seconds after a request's outcome, slow replicas may not know yet that its nonce
 /// is used.
@@ -29,6 +35,23 @@ pub(crate) struct WaitingRequest {
     /// Whether the operation was replaced for a new cluster (H40).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_replaced: bool,
+    /// Whether another copy of the file may have sent the request already (R13).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_doubtful: bool,
+}
+
+impl Entry for WaitingRequest {
+    fn id(&self) -> EntryId {
+        self.id
+    }
+
+    fn file_bytes(&self) -> usize {
+        ENTRY_BYTES + 2 * (self.operation.len() + self.author.len())
+    }
+
+    fn is_numbered(&self) -> bool {
+        self.nonce.is_some()
+    }
 }
 
 impl WaitingRequest {
@@ -42,6 +65,7 @@ impl WaitingRequest {
             operation,
             is_handed_over: false,
             is_replaced: false,
+            is_doubtful: false,
         }
     }
 
@@ -61,71 +85,131 @@ pub(crate) struct NonceStatus {
     pub(crate) asked_s: u64,
 }
 
-/// The JSON contents of the outbox file. The files of every release must open, so fields may be
-/// added but never changed or removed.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The contents of the outbox file. The files of every release must open, so a field may be added,
+/// but must never change its meaning.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Contents {
+    #[serde(flatten)]
+    pub(crate) header: Header,
+    /// The requests without an outcome, in the order in which they were stored.
+    pub(crate) waiting: List<WaitingRequest>,
+    /// The requests that a tracking outbox has finished, in that order.
+    #[serde(default, skip_serializing_if = "List::is_empty")]
+    pub(crate) ended: List<EndedRequest>,
+    /// Whether the lists have changed in a way that their differences do not describe.
+    #[serde(skip)]
+    pub(crate) needs_snapshot: bool,
+}
+
+/// The part of the contents whose size does not depend on the number of requests.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Header {
     /// The session's public key in hexadecimal. Older versions omit it.
     #[serde(default)]
     pub(crate) session: String,
-    /// The total number of requests ever stored. Releases before 0.2 cannot read a file without
-    /// it, and use it as a request's ID if they get no random number.
-    pub(crate) entries: u64,
     /// The next nonce according to the latest outcome. All lower nonces are used.
-    next: u64,
+    pub(crate) next: u64,
     /// When the latest outcome arrived, in seconds since the Unix epoch.
     settled_s: u64,
-    /// The requests without an outcome, in the order in which they were stored.
-    pub(crate) waiting: Vec<WaitingRequest>,
     /// The ID of the cluster to which requests were last sent, in hexadecimal.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    cluster: String,
+    pub(crate) cluster: String,
     /// The IDs of the waiting requests that may have been sent to an earlier cluster.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) moved: Vec<EntryId>,
 }
 
+/// One update of the contents.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Change {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    header: Option<Header>,
+    #[serde(skip_serializing_if = "Difference::is_empty")]
+    waiting: Difference<WaitingRequest>,
+    #[serde(skip_serializing_if = "Difference::is_empty")]
+    ended: Difference<EndedRequest>,
+}
+
+impl Change {
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.header.is_none() && self.waiting.is_empty() && self.ended.is_empty()
+    }
+}
+
 impl Contents {
+    /// Returns the change since the last call, at which the header was `before`.
+    pub(crate) fn take_change(&mut self, before: &Header) -> Change {
+        Change {
+            header: (self.header != *before).then(|| self.header.clone()),
+            waiting: self.waiting.take_difference(),
+            ended: self.ended.take_difference(),
+        }
+    }
+
+    /// Repeats a change that the file already has.
+    pub(crate) fn apply(&mut self, change: Change) {
+        if let Some(header) = change.header {
+            self.header = header;
+        }
+        self.waiting.apply(change.waiting);
+        self.ended.apply(change.ended);
+    }
+
+    /// Returns an upper bound of the size of the lists in a snapshot.
+    pub(crate) const fn file_bytes(&self) -> usize {
+        self.waiting.file_bytes() + self.ended.file_bytes()
+    }
+
     /// Records the cluster to which requests are about to be sent. It changes after a move with a
     /// snapshot, and `next` is the session's next nonce there.
     pub(crate) fn send_to(&mut self, cluster: String, next: u64) {
-        let has_moved = !self.cluster.is_empty() && self.cluster != cluster;
-        if has_moved && next < self.next {
+        let has_moved = !self.header.cluster.is_empty() && self.header.cluster != cluster;
+        if has_moved && next < self.header.next {
             // H40: the new cluster has lost requests that had an outcome. Nothing would ever fill
             // their nonces, so the waiting requests move down. None of those has run in it.
-            self.next = next;
-            let unexecuted = self.waiting.iter_mut().filter(|request| request.nonce >= Some(next));
-            unexecuted.for_each(|request| request.nonce = None);
+            self.header.next = next;
+            let unexecuted = self.waiting.numbered().filter(|request| request.nonce >= Some(next));
+            for id in unexecuted.map(|request| request.id).collect::<Vec<_>>() {
+                self.set_nonce(id, None);
+            }
         }
-        let numbered =
-            self.waiting.iter().filter(|request| request.nonce.is_some()).map(|request| request.id);
-        self.moved = numbered.filter(|id| has_moved || self.moved.contains(id)).collect();
-        self.cluster = cluster;
+        let numbered = self.waiting.numbered().map(|request| request.id);
+        self.header.moved = numbered.filter(|id| has_moved || self.header.moved.contains(id)).collect();
+        self.header.cluster = cluster;
     }
 
     pub(crate) fn find(&self, id: EntryId) -> Option<&WaitingRequest> {
-        self.waiting.iter().find(|request| request.id == id)
+        self.waiting.get(id)
+    }
+
+    pub(crate) fn set_nonce(&mut self, id: EntryId, nonce: Option<u64>) {
+        self.waiting.modify(id, |request| request.nonce = nonce);
     }
 
     /// Assigns the lowest free nonce in the session's window to each request that has none. Returns
     /// the first unused nonce.
     pub(crate) fn number(&mut self, nonce_status: &NonceStatus) -> u64 {
+        self.number_at_most(nonce_status, usize::MAX)
+    }
+
+    /// Like `number`, for the first `limit` requests that have no nonce.
+    pub(crate) fn number_at_most(&mut self, nonce_status: &NonceStatus, limit: usize) -> u64 {
         // The replicas may not have known about a recent outcome when they were asked. After
         // `PROPAGATION_DELAY_S`, trust their nonce even if it is lower. Otherwise, a cluster that
         // was restored from backups would wait forever for the missing nonces.
-        let is_recent = self.settled_s.saturating_add(PROPAGATION_DELAY_S) >= nonce_status.asked_s;
+        let is_recent = self.header.settled_s.saturating_add(PROPAGATION_DELAY_S) >= nonce_status.asked_s;
         if !is_recent {
             // Store the lower nonce, so that the next outcome, which will count as recent, does not
             // bring the higher one back.
-            self.next = self.next.min(nonce_status.next);
+            self.header.next = self.header.next.min(nonce_status.next);
         }
-        let next = nonce_status.next.max(self.next);
-        let mut free: Vec<u64> = (next..next.saturating_add(NONCE_WINDOW))
-            .filter(|nonce| self.waiting.iter().all(|request| request.nonce != Some(*nonce)))
-            .rev()
-            .collect();
-        for request in self.waiting.iter_mut().filter(|request| request.nonce.is_none()) {
-            request.nonce = free.pop();
+        let next = nonce_status.next.max(self.header.next);
+        let taken: BTreeSet<u64> = self.waiting.numbered().filter_map(|request| request.nonce).collect();
+        let free = (next..next.saturating_add(NONCE_WINDOW)).filter(|nonce| !taken.contains(nonce));
+        let unnumbered = self.waiting.unnumbered().map(|request| request.id);
+        for (nonce, id) in free.zip(unnumbered).take(limit).collect::<Vec<_>>() {
+            self.set_nonce(id, Some(nonce));
         }
         next
     }
@@ -136,59 +220,61 @@ impl Contents {
         if let Some(nonce) = nonce.filter(|_| is_used_up) {
             self.used_up_below(nonce.saturating_add(1), now_s);
         }
-        let before = self.waiting.len();
         // Keep the request if it has since been assigned another nonce, because it is being sent
         // again.
-        self.waiting.retain(|request| request.id != id || request.nonce != nonce);
-        self.moved.retain(|id| self.waiting.iter().any(|request| request.id == *id));
-        self.waiting.len() < before
+        let was_waiting = self.find(id).is_some_and(|request| request.nonce == nonce);
+        if was_waiting {
+            self.waiting.remove(id);
+        }
+        self.header.moved.retain(|id| self.waiting.get(*id).is_some());
+        was_waiting
     }
 
-    /// Assigns a new nonce to a request whose nonce was used by another program. Returns `None` if
-    /// the request is no longer in the outbox.
+    /// Takes its nonce from a request, because another program has used it, and then assigns up to
+    /// `limit` new ones. Returns `None` if the request is no longer in the outbox.
     pub(crate) fn renumber(
         &mut self,
         displaced: &WaitingRequest,
         nonce_status: &NonceStatus,
+        limit: usize,
         now_s: u64,
     ) -> Option<WaitingRequest> {
         self.used_up_below(nonce_status.next, now_s);
         // Another process may already have renumbered or completed the request.
-        let kept = self.waiting.iter_mut().find(|kept| kept.id == displaced.id)?;
-        if kept.nonce == displaced.nonce {
-            kept.nonce = None;
+        if self.find(displaced.id)?.nonce == displaced.nonce {
+            self.set_nonce(displaced.id, None);
         }
-        self.number(nonce_status);
+        self.number_at_most(nonce_status, limit);
         self.find(displaced.id).cloned()
     }
 
     /// Performs a three-way merge: returns `self` with the changes from `before` to `after`
     /// applied.
     pub(crate) fn with_changes(&self, before: &Self, after: &Self) -> Self {
-        let has = |contents: &Self, request: &WaitingRequest| contents.find(request.id).is_some();
-        let kept = self.waiting.iter().filter(|request| !has(before, request) || has(after, request));
-        let kept = kept.map(|request| after.find(request.id).unwrap_or(request));
-        let added = after.waiting.iter().filter(|request| !has(before, request) && !has(self, request));
+        let own = &self.header;
+        let wanted = &after.header;
+        let header = Header {
+            next: if own.next == before.header.next { wanted.next } else { own.next.max(wanted.next) },
+            settled_s: own.settled_s.max(wanted.settled_s),
+            ..wanted.clone()
+        };
         Self {
-            session: after.session.clone(),
-            entries: self.entries.max(after.entries),
-            next: if self.next == before.next { after.next } else { self.next.max(after.next) },
-            settled_s: self.settled_s.max(after.settled_s),
-            waiting: kept.chain(added).cloned().collect(),
-            cluster: after.cluster.clone(),
-            moved: after.moved.clone(),
+            header,
+            waiting: self.waiting.with_changes(&before.waiting, &after.waiting),
+            ended: self.ended.with_changes(&before.ended, &after.ended),
+            needs_snapshot: false,
         }
     }
 
-    fn used_up_below(&mut self, next: u64, now_s: u64) {
-        self.next = self.next.max(next);
-        self.settled_s = now_s;
+    pub(crate) fn used_up_below(&mut self, next: u64, now_s: u64) {
+        self.header.next = self.header.next.max(next);
+        self.header.settled_s = now_s;
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Contents, EntryId, NonceStatus, WaitingRequest};
+    use super::{Contents, NonceStatus, WaitingRequest};
     use serde::Deserialize;
 
     const NOW_S: u64 = 1_000;
@@ -217,9 +303,9 @@ mod tests {
     }
 
     fn keep(contents: &mut Contents, standing: &NonceStatus) -> Option<u64> {
-        contents.entries += 1;
-        let id = EntryId::Number(contents.entries);
-        contents.waiting.push(WaitingRequest { id, ..WaitingRequest::new(vec![1], NOW_S) });
+        let request = WaitingRequest::new(vec![1], NOW_S);
+        let id = request.id;
+        contents.waiting.put(request);
         contents.number(standing);
         contents.find(id).unwrap().nonce
     }
@@ -274,7 +360,8 @@ mod tests {
         let standing = NonceStatus { next: 4, asked_s: NOW_S + 61 };
         for nonce in 4..7 {
             assert_eq!(keep(&mut contents, &standing), Some(nonce));
-            assert!(contents.settle(EntryId::Number(contents.entries), Some(nonce), true, standing.asked_s));
+            let id = contents.waiting.iter().next().unwrap().id;
+            assert!(contents.settle(id, Some(nonce), true, standing.asked_s));
         }
         // The same where none of this could be written.
         assert_eq!(keep(&mut on_disk.with_changes(&on_disk, &contents), &standing), Some(7));

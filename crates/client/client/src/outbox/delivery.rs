@@ -3,19 +3,23 @@
 use super::contents::{Contents, NonceStatus, WaitingRequest};
 use super::entry_id::EntryId;
 use super::signing::Form;
+use super::window_queue::Place;
 use super::{Outbox, OutboxError, OutboxEvent, StoredRequest, now_s};
 use crate::client::Client;
 use crate::command::Work;
 use crate::error::ClientError;
 use crate::submission::{Submission, SubmitResult};
 use outvote_session::{Outcome, Rejected};
+use outvote_types::limits::NONCE_WINDOW;
 use outvote_types::{Nonce, Request};
 use std::time::{Duration, SystemTime};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout_at};
 
 /// The timeout for looking up the outcome of a request whose nonce is already used. Too few
 /// replicas may still know the outcome.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+/// A tracking outbox works in the background, so all lookups of a round may take this long.
+const TRACKED_LOOKUP_TIMEOUT: Duration = Duration::from_secs(15);
 /// The pause before an expiring request is submitted again.
 const RESUBMIT_PAUSE: Duration = Duration::from_millis(200);
 
@@ -24,14 +28,15 @@ pub(super) struct Delivery<'a> {
     outbox: &'a Outbox,
     /// A handle for the outbox's session.
     client: Client,
-    nonce_status: NonceStatus,
+    pub(super) nonce_status: NonceStatus,
+    began: Instant,
     /// The request whose outcome the caller wants, or `None` for a flush.
     own: Option<EntryId>,
 }
 
 /// The version of a request that is being sent with its nonce.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Version {
+pub(super) enum Version {
     /// The original request, which never expires.
     NonExpiring,
     /// The original request, which has not expired yet.
@@ -43,12 +48,41 @@ enum Version {
     Taken,
 }
 
-/// A request that has been sent and has no outcome yet.
-struct InFlight<'a> {
-    request: WaitingRequest,
-    submission: (Version, Submission),
-    /// `None` for the caller's own request, which the caller has already claimed.
-    claim: Option<StoredRequest<'a>>,
+/// The end of an attempt to deliver a request.
+pub(super) enum Verdict {
+    /// The request was committed or rejected.
+    Finished(SubmitResult),
+    /// The replicas have used the request's nonce, but cannot say for which request.
+    Contradicted(ClientError),
+    /// There is no outcome under this nonce. The request may have another one by now.
+    Unknown,
+}
+
+impl Verdict {
+    pub(super) const fn outcome(&self) -> Option<&Outcome> {
+        match self {
+            Self::Finished(finished) => Some(&finished.outcome),
+            Self::Contradicted(_) | Self::Unknown => None,
+        }
+    }
+
+    /// A request that is rejected as `invalid` does not consume its nonce.
+    pub(super) fn uses_nonce(&self) -> bool {
+        match self {
+            Self::Finished(finished) => !is_rejected_as(&finished.outcome, "invalid"),
+            Self::Contradicted(_) => true,
+            Self::Unknown => false,
+        }
+    }
+}
+
+/// The next step of a delivery.
+enum Plan<'a> {
+    /// The claim is `None` for the caller's own request, which the caller has already claimed.
+    Send(Vec<(WaitingRequest, Option<StoredRequest<'a>>)>),
+    /// The nonce window is full of requests that other calls are delivering.
+    Wait(Place),
+    Done,
 }
 
 impl<'a> Delivery<'a> {
@@ -59,76 +93,93 @@ impl<'a> Delivery<'a> {
     ) -> Result<Self, OutboxError> {
         let nonce_status = outbox.nonce_status(client).await?;
         let client = client.open(outbox.signer.clone(), Some(Nonce(nonce_status.next))).await?;
-        Ok(Self { outbox, client, nonce_status, own })
+        Ok(Self { outbox, client, nonce_status, began: Instant::now(), own })
     }
 
     /// Sends the stored requests up to and including `own`, and returns the outcome of `own`. If
     /// `own` is `None`, sends all stored requests.
     pub(super) async fn run(&self) -> Result<Option<SubmitResult>, OutboxError> {
-        let own = self.own;
+        let mut is_turn = false;
         loop {
-            let (next, mut waiting) = self.assign_nonces().await?;
-            if own.is_some() {
-                let Some(at) = waiting.iter().position(|request| Some(request.id) == own) else {
-                    return Ok(None);
-                };
-                let later = waiting.split_off(at + 1);
-                // A request that has lost its nonce may find the window full of later requests.
-                if waiting[at].nonce.is_none() {
-                    waiting.extend(later.into_iter().filter(|request| request.nonce.is_some()));
+            let (next, plan) = self.assign_nonces(|contents| self.plan(contents, is_turn)).await?;
+            is_turn = false;
+            let requests = match plan {
+                Plan::Send(requests) => requests,
+                Plan::Wait(place) => {
+                    is_turn = self.outbox.window_queue.wait(place).await;
+                    continue;
                 }
-            }
-            let mut in_flight = Vec::new();
-            let mut first_unnumbered = None;
-            for request in waiting {
-                let claim = self.outbox.claim(request.id);
-                match request.nonce {
-                    _ if claim.is_none() && Some(request.id) != own => {}
-                    Some(_) => in_flight.push(InFlight { submission: self.start(&request), request, claim }),
-                    None => first_unnumbered = first_unnumbered.or(Some(request.id)),
-                }
-            }
-            match (in_flight.is_empty(), first_unnumbered) {
-                (true, None) => return Ok(None),
-                // The nonce window is full of requests that other calls are delivering.
-                (true, Some(request)) => self.outbox.window_queue.wait(request).await,
-                (false, _) => {}
-            }
-            for one in in_flight {
-                let is_own = one.claim.is_none();
-                let finished = self.finish(one, next).await?;
-                // If there is no outcome, the next iteration checks whether the request is still in
-                // the outbox.
-                if is_own && finished.is_some() {
-                    return Ok(finished);
+                Plan::Done => return Ok(None),
+            };
+            let submissions: Vec<_> = requests.iter().map(|(request, _)| self.start(request)).collect();
+            for ((mut request, claim), submission) in requests.into_iter().zip(submissions) {
+                let verdict = self.verdict(&mut request, submission, next).await?;
+                self.finish(&request, &verdict, claim.is_none())?;
+                match verdict {
+                    Verdict::Finished(finished) if claim.is_none() => return Ok(Some(finished)),
+                    Verdict::Contradicted(error) if claim.is_none() => return Err(error.into()),
+                    // The next iteration checks whether the own request is still in the outbox.
+                    _ => {}
                 }
             }
         }
     }
 
-    /// Assigns nonces, and returns the first unused nonce and all stored requests.
-    async fn assign_nonces(&self) -> Result<(u64, Vec<WaitingRequest>), OutboxError> {
+    fn plan(&self, contents: &Contents, is_turn: bool) -> Plan<'a> {
+        let waiting = &contents.waiting;
+        if is_turn {
+            self.outbox.window_queue.on_turn(waiting);
+        }
+        let own = self.own.and_then(|own| waiting.get(own));
+        if self.own.is_some() && own.is_none() {
+            return Plan::Done;
+        }
+        // A request that has lost its nonce may find the window full of later requests.
+        let last = own.filter(|own| own.nonce.is_some()).and_then(|own| waiting.position(own.id));
+        let claim = |request: &WaitingRequest| match self.outbox.claim(request.id) {
+            None if Some(request.id) != self.own => None,
+            claim => Some((request.clone(), claim)),
+        };
+        let due = waiting.numbered().take_while(|one| last.is_none() || waiting.position(one.id) <= last);
+        let requests: Vec<_> = due.filter_map(claim).collect();
+        if !requests.is_empty() {
+            return Plan::Send(requests);
+        }
+        // Only the next window can get nonces soon, and the own request must not wait for later ones.
+        let ahead = if own.is_some() { NONCE_WINDOW as usize } else { usize::MAX };
+        let first = waiting.unnumbered().take(ahead).find_map(claim).map(|(request, _)| request.id);
+        first.or(self.own).map_or(Plan::Done, |id| Plan::Wait(self.outbox.window_queue.join(id)))
+    }
+
+    /// Assigns nonces, and returns the first unused nonce and the result of `read`.
+    async fn assign_nonces<T>(&self, read: impl FnOnce(&Contents) -> T) -> Result<(u64, T), OutboxError> {
         let cluster = self.client.committee().committee.cluster_id();
-        let (next, waiting) = self.outbox.update(|contents| {
+        let (next, result) = self.outbox.update(|contents| {
             contents.send_to(cluster.to_hex(), self.nonce_status.next);
-            (self.number(contents), contents.waiting.clone())
+            (self.number(contents), read(contents))
         })?;
-        // Update the session, because other processes may have used nonces that this process has
-        // not seen.
-        self.client.open(self.outbox.signer.clone(), Some(Nonce(next))).await?;
-        Ok((next, waiting))
+        self.skip_to(next).await?;
+        Ok((next, result))
+    }
+
+    /// Updates the session, because other processes may have used nonces that this process has not
+    /// seen.
+    pub(super) async fn skip_to(&self, next: u64) -> Result<(), ClientError> {
+        self.client.open(self.outbox.signer.clone(), Some(Nonce(next))).await.map(drop)
     }
 
     /// Assigns the free nonces, wakes the deliveries that wait for them, and returns the first
     /// unused nonce.
     fn number(&self, contents: &mut Contents) -> u64 {
-        let next = contents.number(&self.nonce_status);
+        // A tracking outbox assigns nonces only at the start of a round.
+        let limit = if self.outbox.is_tracking { 0 } else { usize::MAX };
+        let next = contents.number_at_most(&self.nonce_status, limit);
         self.outbox.window_queue.on_numbered(&contents.waiting);
         next
     }
 
     /// Sends a request, or its substitute if the request has expired.
-    fn start(&self, request: &WaitingRequest) -> (Version, Submission) {
+    pub(super) fn start(&self, request: &WaitingRequest) -> (Version, Submission) {
         match self.outbox.form_of(request) {
             Form::Lasting => (Version::NonExpiring, self.client.start_signed(self.sign(request))),
             Form::Fresh { until } => (Version::Fresh, self.replace(request, until)),
@@ -144,59 +195,76 @@ impl<'a> Delivery<'a> {
         self.outbox.sign(&self.client.committee().committee.cluster_id(), request)
     }
 
-    /// Waits for a request's outcome and removes the request from the outbox.
-    async fn finish(&self, one: InFlight<'_>, next: u64) -> Result<Option<SubmitResult>, OutboxError> {
-        let InFlight { request, submission, claim } = one;
-        let following = self.follow(request.clone(), submission);
-        let finished = if request.nonce < Some(next) {
-            // The nonce is used, so the request has either been executed or never will be.
-            timeout(LOOKUP_TIMEOUT, following).await.unwrap_or(Ok(None))?
-        } else {
-            following.await?
-        };
-        let outcome = finished.as_ref().map(|finished| &finished.outcome);
-        let nonce = finished.as_ref().map_or(request.nonce, |finished| Some(finished.ticket.nonce.0));
-        // A request that is rejected as `invalid` does not consume its nonce.
-        let is_used_up = outcome.is_some_and(|outcome| !is_rejected_as(outcome, "invalid"));
+    /// Removes a request from the outbox, and reports it unless it is the caller's own.
+    fn finish(&self, request: &WaitingRequest, verdict: &Verdict, is_own: bool) -> Result<(), OutboxError> {
         let was_waiting = self.outbox.update(|contents| {
-            let was_waiting = contents.settle(request.id, nonce, is_used_up, now_s());
+            let was_waiting = contents.settle(request.id, request.nonce, verdict.uses_nonce(), now_s());
             if self.outbox.window_queue.is_in_use() {
                 self.number(contents);
             }
             was_waiting
         })?;
-        if was_waiting && claim.is_some() {
+        if was_waiting && !is_own {
             let waited = Duration::from_secs(now_s().saturating_sub(request.since_s));
+            let outcome = verdict.outcome();
             (self.outbox.listener)(OutboxEvent::Delivered { operation: &request.operation, outcome, waited });
         }
-        Ok(finished)
+        Ok(())
     }
 
-    /// Retries a request until it has an outcome. Returns `None` if another process has completed
-    /// it, or if its outcome was left behind in an earlier cluster.
+    /// Waits for a request's outcome. If another request has used its nonce, `request` gets a new
+    /// one. All nonces below `next` are known to be used.
+    pub(super) async fn verdict(
+        &self,
+        request: &mut WaitingRequest,
+        submission: (Version, Submission),
+        next: u64,
+    ) -> Result<Verdict, OutboxError> {
+        let following = self.follow(request, submission);
+        let mut verdict = if request.nonce < Some(next) {
+            // The nonce is used, so the request has either been executed or never will be under it.
+            // Only this lookup may time out. A request that is known to need a new nonce is sent.
+            let shared = if self.outbox.is_tracking { TRACKED_LOOKUP_TIMEOUT } else { Duration::ZERO };
+            let deadline = (self.began + shared).max(Instant::now() + LOOKUP_TIMEOUT);
+            timeout_at(deadline, following).await.unwrap_or(Ok(Verdict::Unknown))?
+        } else {
+            following.await?
+        };
+        while verdict.outcome().is_some_and(|outcome| is_rejected_as(outcome, "nonce-reused")) {
+            if request.is_doubtful || self.has_changed_in_move(request)? {
+                return Ok(Verdict::Unknown);
+            }
+            let Some(renumbered) = self.renumber(request).await? else { return Ok(Verdict::Unknown) };
+            *request = renumbered;
+            verdict = self.follow(request, self.start(request)).await?;
+        }
+        Ok(verdict)
+    }
+
+    /// Retries a request until it has an outcome under its current nonce.
     async fn follow(
         &self,
-        mut request: WaitingRequest,
+        request: &WaitingRequest,
         (mut version, submission): (Version, Submission),
-    ) -> Result<Option<SubmitResult>, OutboxError> {
+    ) -> Result<Verdict, OutboxError> {
         let mut finished = submission.finished().await;
         loop {
             finished = match finished {
                 Ok(SubmitResult { ticket: request_id, outcome: Outcome::Pending })
                     if version == Version::NonExpiring =>
                 {
-                    self.start_abandoned(&request).await?;
+                    self.start_abandoned(request).await?;
                     self.client.retry(request_id).await
                 }
                 // Submit the request again instead of retrying by ID. Another outbox on the
                 // same client may have replaced it with a different `Version` under that ID.
                 Ok(SubmitResult { outcome: Outcome::Pending, .. }) => {
-                    self.start_abandoned(&request).await?;
+                    self.start_abandoned(request).await?;
                     sleep(RESUBMIT_PAUSE).await;
                     let again;
                     (version, again) = match version {
-                        Version::Taken => (version, self.replace(&request, None)),
-                        _ => self.start(&request),
+                        Version::Taken => (version, self.replace(request, None)),
+                        _ => self.start(request),
                     };
                     again.finished().await
                 }
@@ -205,30 +273,18 @@ impl<'a> Delivery<'a> {
                 {
                     let reason = "the request expired and was not executed. Send it again".into();
                     let outcome = Outcome::Rejected(Rejected { code: "expired".into(), reason });
-                    return Ok(Some(SubmitResult { ticket: request_id, outcome }));
+                    return Ok(Verdict::Finished(SubmitResult { ticket: request_id, outcome }));
                 }
                 Ok(SubmitResult { outcome, .. })
-                    if is_rejected_as(&outcome, "nonce-reused") && self.has_changed_in_move(&request)? =>
+                    if version == Version::Substitute
+                        && is_rejected_as(&outcome, "nonce-reused")
+                        && !self.has_changed_in_move(request)? =>
                 {
-                    return Ok(None);
+                    version = Version::Taken;
+                    self.replace(request, None).finished().await
                 }
-                Ok(SubmitResult { outcome, .. }) if is_rejected_as(&outcome, "nonce-reused") => {
-                    let again;
-                    (version, again) = if version == Version::Substitute {
-                        (Version::Taken, self.replace(&request, None))
-                    } else {
-                        let Some(renumbered) = self.renumber(&request).await? else { return Ok(None) };
-                        request = renumbered;
-                        self.start(&request)
-                    };
-                    again.finished().await
-                }
-                Err(error @ ClientError::Contradicted { .. }) => {
-                    self.outbox
-                        .update(|contents| contents.settle(request.id, request.nonce, true, now_s()))?;
-                    return Err(error.into());
-                }
-                done => return Ok(Some(done?)),
+                Err(error @ ClientError::Contradicted { .. }) => return Ok(Verdict::Contradicted(error)),
+                done => return Ok(Verdict::Finished(done?)),
             };
         }
     }
@@ -237,18 +293,18 @@ impl<'a> Delivery<'a> {
     /// form, and a new nonce would repeat it.
     fn has_changed_in_move(&self, request: &WaitingRequest) -> Result<bool, OutboxError> {
         Ok(request.differs_between_clusters()
-            && self.outbox.update(|contents| contents.moved.contains(&request.id))?)
+            && self.outbox.update(|contents| contents.header.moved.contains(&request.id))?)
     }
 
     /// Sends earlier requests whose callers have stopped waiting, because this request cannot be
     /// executed before them. They stay in the outbox until a later call sees their outcomes.
     /// The caller's own request can be one of them, if it got its nonce during the wait.
     async fn start_abandoned(&self, before: &WaitingRequest) -> Result<(), OutboxError> {
-        for request in self.assign_nonces().await?.1 {
-            if request.nonce.is_some()
-                && request.nonce < before.nonce
-                && (Some(request.id) == self.own || self.outbox.claim(request.id).is_some())
-            {
+        let earlier = |contents: &Contents| -> Vec<_> {
+            contents.waiting.numbered().filter(|request| request.nonce < before.nonce).cloned().collect()
+        };
+        for request in self.assign_nonces(earlier).await?.1 {
+            if Some(request.id) == self.own || self.outbox.claim(request.id).is_some() {
                 drop(self.start(&request));
             }
         }
@@ -264,8 +320,10 @@ impl<'a> Delivery<'a> {
         let signer = &self.outbox.signer;
         let fresh = self.client.builder_for_same_cluster().identity(signer.clone()).connect().await?;
         let nonce_status = NonceStatus { next: fresh.next_nonce().await?.0, asked_s };
-        let renumbered = self.outbox.update(|contents| contents.renumber(request, &nonce_status, now_s()))?;
-        self.client.open(signer.clone(), Some(Nonce(nonce_status.next))).await?;
+        let limit = if self.outbox.is_tracking { 1 } else { usize::MAX };
+        let renumbered =
+            self.outbox.update(|contents| contents.renumber(request, &nonce_status, limit, now_s()))?;
+        self.skip_to(nonce_status.next).await?;
         Ok(renumbered.filter(|request| request.nonce.is_some()))
     }
 }
@@ -276,6 +334,6 @@ fn consumed_nonce(outcome: &Outcome) -> bool {
     !["nonce-reused", "bad-nonce", "invalid"].iter().any(|code| is_rejected_as(outcome, code))
 }
 
-fn is_rejected_as(outcome: &Outcome, code: &str) -> bool {
+pub(super) fn is_rejected_as(outcome: &Outcome, code: &str) -> bool {
     matches!(outcome, Outcome::Rejected(reason) if reason.code == code)
 }

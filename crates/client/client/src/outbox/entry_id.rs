@@ -9,11 +9,10 @@ const SALTED_SIGNATURE: u64 = 1 << 52;
 
 /// Identifies a request within its outbox. It is random, because another process may hold a request
 /// that it could not write to the file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(untagged)]
-pub(crate) enum EntryId {
-    /// The salt in the request's body (M19). Releases before 0.2 cannot parse such an ID, so they
-    /// cannot send the request in another form. They would ignore a separate field.
+pub enum EntryId {
+    /// The salt in the request's body (M19).
     Salt(#[serde(with = "hex")] [u8; SALT_BYTES]),
     /// A release before 0.2 stored the request, which must be signed as that release signed it.
     Number(u64),

@@ -48,13 +48,13 @@ pub enum OutboxError {
          `Health::of` to find out why the cluster is not accepting them"
     )]
     Full {
-        /// The maximum number of stored requests.
+        /// The number of waiting requests, which have reached the limit on their number or size.
         limit: usize,
     },
     /// The request has left the outbox and will not be sent again, but its outcome is unknown.
     #[error(
-        "another process has sent this request, and too few replicas know its outcome. Check whether it \
-         took effect before you send it again"
+        "another process may have sent this request, and too few replicas know its outcome. Check whether \
+         it took effect before you send it again"
     )]
     OutcomeUnknown,
     /// The client failed.

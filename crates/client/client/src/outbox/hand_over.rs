@@ -40,15 +40,16 @@ impl Outbox {
         cluster: &Digest,
         next: Nonce,
     ) -> Result<Option<Vec<Request>>, OutboxError> {
-        let mut waiting = self.update(|contents| {
+        let waiting = self.update(|contents| {
             contents.send_to(cluster.to_hex(), next.0);
             contents.number(&NonceStatus { next: next.0, asked_s: now_s() });
-            contents.waiting.clone()
+            let is_numbered = contents.waiting.unnumbered().next().is_none();
+            is_numbered.then(|| contents.waiting.numbered().cloned().collect::<Vec<_>>())
         })?;
-        waiting.retain(|request| request.nonce.is_none_or(|nonce| nonce >= next.0));
+        let Some(mut waiting) = waiting else { return Ok(None) };
+        waiting.retain(|request| request.nonce >= Some(next.0));
         waiting.sort_by_key(|request| request.nonce);
         let signed = waiting.iter().map(|request| match self.form_of(request) {
-            _ if request.nonce.is_none() => None,
             Form::Lasting => Some(self.sign(cluster, request)),
             Form::Fresh { .. } => None,
             Form::Expired { substitute } => Some(self.sign(cluster, &substitute)),

@@ -1,26 +1,31 @@
 //! A persistent queue of requests that survives a client crash.
 //!
-//! `contents` assigns nonces to requests, `file` stores them on disk, and `delivery` sends them.
-//! `signing` builds the signed requests, which `hand_over` returns for replicas without a quorum.
+//! `contents` assigns nonces to requests, `file` stores them on disk in the layout of `format`, and
+//! `delivery` sends them. `signing` builds the signed requests, which `hand_over` returns for
+//! replicas without a quorum. `tracking` also keeps the outcomes, for a `Peer`.
 
 mod contents;
 mod delivery;
 mod entry_id;
 mod error;
 mod file;
+mod format;
 mod hand_over;
+mod list;
 mod signing;
+mod tracking;
 mod window_queue;
 
+pub use entry_id::EntryId;
 pub use error::OutboxError;
+pub use tracking::{Ending, Progress, TrackedRequest};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::submission::SubmitResult;
 use contents::{NonceStatus, WaitingRequest};
 use delivery::Delivery;
-use entry_id::EntryId;
-use file::Unwritten;
+use file::Known;
 use outvote_crypto::KeyPair;
 use outvote_session::{Outcome, SessionKey, SubmitError};
 use outvote_types::limits::MAX_OPERATION_BYTES;
@@ -33,7 +38,9 @@ use tokio::sync::OnceCell;
 use window_queue::WindowQueue;
 
 /// The maximum number of requests in an outbox.
-const MAX_REQUESTS: usize = 1_000;
+const MAX_REQUESTS: usize = 250_000;
+/// An outbox accepts no further request once its entries need this many bytes in the file.
+const CONTENTS_BYTES_MAX: usize = 256 << 20;
 
 /// Returns the substitute to send once an operation has expired, or `None` if the operation never
 /// expires.
@@ -62,8 +69,10 @@ type Substitute = fn(&[u8]) -> Option<Vec<u8>>;
 /// # Ok(()) }
 /// ```
 ///
-/// - A file belongs to one key and one cluster, and holds at most 1,000 requests. Do not submit
-///   other requests with that key. The client does not need an identity of its own.
+/// - A file belongs to one key and one cluster. Do not submit other requests with that key. The
+///   client does not need an identity of its own.
+/// - An outbox holds up to 250,000 requests, or about 100 MB of operations, which are also in
+///   memory. A request costs the same however many others are waiting.
 /// - An outbox stores bytes. Encode a typed command with `Codec::to_bytes`, and decode its output
 ///   with `StateMachine::decode_output`. `KeyFile` saves the key.
 /// - Tasks may share an outbox, and processes may share its file. A lock on `PATH.lock` serialises
@@ -71,8 +80,9 @@ type Substitute = fn(&[u8]) -> Option<Vec<u8>>;
 ///   time.
 /// - Calls wait indefinitely. You can safely wrap them in a timeout, because a stored request stays
 ///   in the outbox.
-/// - Each request rewrites and fsyncs the file two or three times, on the caller's thread. For
-///   thousands of requests per second, store them in your own database: see [`Client::next_nonce`].
+/// - Each request fsyncs the file two or three times, on the caller's thread. For thousands of
+///   requests per second, store them in your own database: see [`Client::next_nonce`].
+/// - While a queue is long, its file may still contain finished requests.
 /// - If another program uses the same key with a different file and takes a request's nonce, the
 ///   request gets a new nonce and may be executed after later requests.
 pub struct Outbox {
@@ -83,10 +93,14 @@ pub struct Outbox {
     is_best_effort: bool,
     expiry: Option<(Duration, Substitute)>,
     nonce_status: OnceCell<NonceStatus>,
-    unwritten: Mutex<Option<Unwritten>>,
+    known: Mutex<Known>,
     /// The IDs of the requests that a call in this process is responsible for.
     claimed: Mutex<BTreeSet<EntryId>>,
     window_queue: WindowQueue,
+    is_tracking: bool,
+    /// The requests that an earlier run has stored without a nonce, until the first round of a
+    /// tracking outbox.
+    inherited: Mutex<Vec<EntryId>>,
 }
 
 /// A notification that an outbox passes to its `on_event` listener.
@@ -132,9 +146,11 @@ impl Outbox {
             is_best_effort: false,
             expiry: None,
             nonce_status: OnceCell::new(),
-            unwritten: Mutex::default(),
+            known: Mutex::default(),
             claimed: Mutex::default(),
             window_queue: WindowQueue::default(),
+            is_tracking: false,
+            inherited: Mutex::default(),
         }
     }
 
@@ -250,7 +266,8 @@ impl Outbox {
         mut replace: impl FnMut(&[u8]) -> Option<Vec<u8>>,
     ) -> Result<(), OutboxError> {
         self.update(|contents| {
-            for request in &mut contents.waiting {
+            let mut requests: Vec<_> = contents.waiting.iter().cloned().collect();
+            for request in &mut requests {
                 if let Some(operation) = replace(&request.operation) {
                     if request.id.body_salt().is_none() {
                         request.id = EntryId::random();
@@ -258,8 +275,10 @@ impl Outbox {
                     request.is_replaced = true;
                     request.operation = operation;
                     request.is_handed_over = false;
+                    contents.needs_snapshot = true;
                 }
             }
+            contents.waiting = requests.into_iter().collect();
         })
     }
 
@@ -267,22 +286,23 @@ impl Outbox {
         if request.operation.len() > MAX_OPERATION_BYTES {
             return Err(ClientError::from(SubmitError::TooLarge).into());
         }
-        let kept = self.update(|contents| {
-            if contents.waiting.len() >= MAX_REQUESTS {
-                return None;
+        self.update(|contents| {
+            let full = OutboxError::Full { limit: contents.waiting.len() };
+            if contents.waiting.len() >= MAX_REQUESTS || contents.file_bytes() >= CONTENTS_BYTES_MAX {
+                return Err(full);
             }
             let id = request.id;
-            // A handed-over request gets its nonce from a fresh report, in `sign_unexecuted`.
-            let nonce_status = self.nonce_status.get().filter(|_| !request.is_handed_over);
-            contents.entries = contents.entries.saturating_add(1);
-            contents.waiting.push(request);
+            // A handed-over request gets its nonce from a fresh report, in `sign_unexecuted`, and a
+            // tracked one when it is sent.
+            let nonce_status =
+                self.nonce_status.get().filter(|_| !request.is_handed_over && !self.is_tracking);
+            contents.waiting.put(request);
             if let Some(nonce_status) = nonce_status {
                 contents.number(nonce_status);
             }
             // Claim the request while holding the lock, so that no other task sees it unclaimed.
-            self.claim(id)
-        })?;
-        kept.ok_or(OutboxError::Full { limit: MAX_REQUESTS })
+            self.claim(id).ok_or(full)
+        })?
     }
 
     /// Takes responsibility for a request. Returns `None` if another call in this process has

@@ -1,12 +1,13 @@
 //! Lets deliveries wait for room in the session's nonce window.
 //!
-//! Only the file shows that another process has made room. Reading it takes time in proportion to
-//! the number of requests, so the waiting deliveries take turns, and share what they have read.
+//! Only the file shows that another process has made room. The waiting deliveries take turns to read
+//! it, and share what they have read.
 
 use super::contents::WaitingRequest;
 use super::entry_id::EntryId;
-use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+use super::list::List;
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -16,34 +17,41 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Default)]
 pub(super) struct WindowQueue {
-    /// The requests that had no nonce when nonces were last assigned.
-    unnumbered: watch::Sender<BTreeSet<EntryId>>,
+    /// The requests for whose nonces deliveries wait. Dropping a sender wakes them.
+    awaited: Mutex<BTreeMap<EntryId, watch::Sender<()>>>,
     /// When a delivery last took its turn. No lock is held during a turn, because a caller may stop
     /// polling its future.
     last_turn: Mutex<Option<Instant>>,
 }
 
+/// A delivery's place in the queue.
+pub(super) struct Place(watch::Receiver<()>);
+
 impl WindowQueue {
-    /// Returns true if a delivery is waiting.
+    /// Returns true if a delivery may be waiting.
     pub(super) fn is_in_use(&self) -> bool {
-        self.unnumbered.receiver_count() > 0
+        !self.awaited().is_empty()
     }
 
-    /// Wakes the deliveries whose requests have a nonce now, or have left the outbox.
-    pub(super) fn on_numbered(&self, waiting: &[WaitingRequest]) {
-        let unnumbered = waiting.iter().filter(|request| request.nonce.is_none());
-        let unnumbered: BTreeSet<_> = unnumbered.map(|request| request.id).collect();
-        self.unnumbered.send_if_modified(|known| {
-            let has_progressed = !known.is_subset(&unnumbered);
-            *known = unnumbered;
-            has_progressed
-        });
+    /// Starts to wait for the nonce of `request`. Call it under the file's lock.
+    pub(super) fn join(&self, request: EntryId) -> Place {
+        Place(self.awaited().entry(request).or_default().subscribe())
     }
 
-    /// Waits until `request` needs no nonce any more, or until it is the caller's turn to assign
-    /// nonces again.
-    pub(super) async fn wait(&self, request: EntryId) {
-        let mut unnumbered = self.unnumbered.subscribe();
+    /// Wakes the deliveries whose requests have a nonce now.
+    pub(super) fn on_numbered(&self, waiting: &List<WaitingRequest>) {
+        let mut awaited = self.awaited();
+        waiting.numbered().for_each(|request| drop(awaited.remove(&request.id)));
+    }
+
+    /// Wakes the deliveries whose requests another process has finished.
+    pub(super) fn on_turn(&self, waiting: &List<WaitingRequest>) {
+        self.awaited().retain(|id, _| waiting.get(*id).is_some());
+    }
+
+    /// Waits until the request needs no nonce any more. Returns true if it is the caller's turn to
+    /// assign nonces before then.
+    pub(super) async fn wait(&self, mut place: Place) -> bool {
         let poll = async {
             sleep(POLL_INTERVAL).await;
             while !self.try_take_turn() {
@@ -51,9 +59,13 @@ impl WindowQueue {
             }
         };
         tokio::select! {
-            _ = unnumbered.wait_for(|unnumbered| !unnumbered.contains(&request)) => {}
-            () = poll => {}
+            _ = place.0.changed() => false,
+            () = poll => true,
         }
+    }
+
+    fn awaited(&self) -> MutexGuard<'_, BTreeMap<EntryId, watch::Sender<()>>> {
+        self.awaited.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn try_take_turn(&self) -> bool {
@@ -77,11 +89,11 @@ mod tests {
     async fn deliveries_take_turns_to_poll_but_continue_as_soon_as_they_have_a_nonce() {
         let queue = Arc::new(WindowQueue::default());
         let mut requests: Vec<_> = (0..100).map(|_| WaitingRequest::new(Vec::new(), 0)).collect();
-        queue.on_numbered(&requests);
         let mut deliveries = JoinSet::new();
         for id in requests.iter().map(|request| request.id) {
+            let place = queue.join(id);
             let queue = Arc::clone(&queue);
-            deliveries.spawn(async move { queue.wait(id).await });
+            deliveries.spawn(async move { queue.wait(place).await });
         }
         let start = Instant::now();
         for turn in 1..=3 {
@@ -91,7 +103,9 @@ mod tests {
 
         requests.truncate(50);
         requests.iter_mut().for_each(|request| request.nonce = Some(0));
-        queue.on_numbered(&requests);
+        let waiting = requests.into_iter().collect();
+        queue.on_numbered(&waiting);
+        queue.on_turn(&waiting);
         deliveries.join_all().await;
         assert_eq!(start.elapsed(), POLL_INTERVAL * 3);
     }
