@@ -1,5 +1,6 @@
 //! Runs a `StateMachine` as an `Application`, which works with bytes.
 
+use crate::active_rules;
 use crate::codec::{Codec, CodecError};
 use crate::query_version::decode_query;
 use crate::rules::{self, TypedSwitch};
@@ -12,6 +13,7 @@ use outvote_application::{
 };
 use outvote_types::{BlobId, Operation, PublicKey};
 use std::marker::PhantomData;
+use std::sync::OnceLock;
 
 /// The code of a rejection whose message is the application's own error, encoded in hexadecimal.
 /// The error's `Display` text is not used, because rewording it would make replicas disagree.
@@ -23,6 +25,8 @@ pub struct TypedApplication<M> {
     machine: M,
     /// `None` in a release build, which checks nothing.
     checks: Option<Checks>,
+    /// The machine's logic, which can be slow to compute, once a client has asked for it.
+    logic: OnceLock<Logic>,
     /// A sandbox has no replicas, so its rules switch without approvals.
     pub(crate) is_sandbox: bool,
 }
@@ -31,7 +35,7 @@ impl<M: StateMachine> TypedApplication<M> {
     pub(crate) fn new(machine: M) -> Self {
         const { assert!(M::RULES > 0 && M::QUERY_VERSION > 0, "`RULES` and `QUERY_VERSION` count from 1") };
         rules::assert_unused_versions(&machine);
-        let mut application = Self { machine, checks: None, is_sandbox: false };
+        let mut application = Self { machine, checks: None, logic: OnceLock::new(), is_sandbox: false };
         if cfg!(debug_assertions) {
             application.set_write_check(WriteCheck::Stop);
         }
@@ -61,6 +65,10 @@ impl<M: StateMachine> Application for TypedApplication<M> {
         if M::RULES > 1 && query == rules::MARK && !state.is_ordered() {
             return Answer::done(rules::active(state).to_le_bytes().to_vec());
         }
+        if query == active_rules::QUERY && !state.is_ordered() {
+            let logic = *self.logic.get_or_init(|| self.machine.logic());
+            return Answer::done(active_rules::response(logic, rules::active(state)));
+        }
         if let Some(rejection) = rules::reject_ordered_query(&self.machine, state) {
             return rejection;
         }
@@ -74,7 +82,8 @@ impl<M: StateMachine> Application for TypedApplication<M> {
 
     fn clone_for_queries(&self) -> Option<Box<dyn Application>> {
         let machine = self.machine.clone_for_queries()?;
-        Some(Box::new(Self { machine, checks: self.checks.clone(), is_sandbox: self.is_sandbox }))
+        let logic = self.logic.clone();
+        Some(Box::new(Self { machine, checks: self.checks.clone(), logic, is_sandbox: self.is_sandbox }))
     }
 
     /// Always true. Otherwise a command that `apply` conceals would be visible in the copies that

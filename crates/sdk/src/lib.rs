@@ -52,6 +52,8 @@
 //! # Ok(()) }
 //! ```
 
+#[doc(hidden)]
+pub mod active_rules;
 pub mod application;
 pub mod blobs;
 #[doc(hidden)]

@@ -26,6 +26,9 @@ pub enum PeerError {
     /// The text is not a card.
     #[error("the text is not a complete card; ask its sender for it again")]
     InvalidText,
+    /// The text is not a command's ID.
+    #[error("the text is not a command's ID; pass the exact text that `CommandId::to_string` returned")]
+    InvalidCommandId,
     /// The invitation is for a group of this kind, which is not the expected one.
     #[error("the group has the unexpected kind {0:?}; ask its founder why, or pass that kind to `join_as`")]
     OtherKind(GroupKind),
@@ -54,7 +57,7 @@ pub enum PeerError {
     /// The directory or the backup cannot be used.
     #[error(transparent)]
     Setup(#[from] SetupError),
-    /// The file with the unconfirmed commands cannot be read.
+    /// The file with the unconfirmed commands cannot be read or written.
     #[error(transparent)]
     Outbox(#[from] OutboxError),
     /// A request to the voters has failed.

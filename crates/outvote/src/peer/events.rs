@@ -1,106 +1,74 @@
 //! The one stream that carries a peer's data and everything else that its user must know.
 
+use super::commands::{Command, SharedCommands, StreamId};
+use super::queued::error_of;
 use super::reading::Reader;
 use super::supervisor::State;
-use super::{Peer, PeerError, Proposal};
-use crate::health::{Health, short_name};
+use super::{CommandId, Event, Peer, PeerError, Proposal};
+use crate::Health;
+use outvote_client::Ending;
+use outvote_sdk::codec::Codec;
 use outvote_sdk::table::Changes;
 use outvote_sdk::{Cursor, StateMachine};
-use outvote_types::{Evidence, PublicKey};
+use outvote_types::PublicKey;
 use std::collections::BTreeSet;
 use std::convert::identity;
 use std::fmt;
 use tokio::sync::{mpsc, watch};
 
-/// An item of [`Events`], for a table with the keys `K` and the values `V`.
-#[derive(Debug)]
-pub enum Event<K, V> {
-    /// Rows have changed. Store them and the cursor in one transaction.
-    Data {
-        /// Each row's key and current value, which replaces any earlier one. `None` removes the
-        /// row.
-        rows: Vec<(K, Option<V>)>,
-        /// The position from which to continue after a restart.
-        cursor: Cursor,
-        /// If true, first delete all rows from earlier events, in the same transaction. The stream
-        /// has started again from its first row, because the group has a new `QUERY_VERSION` or
-        /// continues as a successor, or because the cursor was a feed's.
-        replaces_all: bool,
-    },
-    /// Whether this peer can write and read, and who must act if it cannot. A stream reports the
-    /// current value, and then each change.
-    Health(Health),
-    /// A voter has provably lied. A stream reports each liar once, including earlier ones.
-    Liar {
-        /// The liar's key.
-        who: PublicKey,
-        /// The messages that the liar's replica has signed, which this peer has verified.
-        proof: Evidence,
-    },
-    /// This peer is listed as a voter, but may never vote with its keys again, because it has
-    /// signed a contradiction or has lost its voting state. It still reads and writes. To get the
-    /// vote back, stop it and call [`Peer::restore`].
-    VoteLost,
-    /// A voter has proposed to change the voters, and this peer may [`approve`](Peer::approve).
-    Proposal(Proposal),
-    /// The stream ends with this error.
-    Failed(PeerError),
-}
-
-impl<K, V> Event<K, V> {
-    /// Returns a sentence for a banner, in which `name` stands for each person's key. Examples are
-    /// "Mallory has lied" and "writes are paused until Cy can be reached".
-    #[must_use]
-    pub fn describe(&self, name: impl Fn(&PublicKey) -> String) -> String {
-        match self {
-            Self::Data { rows, .. } => format!("changed rows: {}", rows.len()),
-            Self::Health(health) => health.describe(name),
-            Self::Liar { who, .. } => format!("{} has lied", name(who)),
-            Self::VoteLost => {
-                "you have lost your vote, because your app has lied or has lost its voting state".into()
-            }
-            Self::Proposal(proposal) => proposal.describe(name),
-            Self::Failed(error) => error.to_string(),
-        }
-    }
-}
-
-/// Names people by the first digits of their keys.
-impl<K, V> fmt::Display for Event<K, V> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.describe(short_name))
-    }
-}
-
 /// The stream from [`Peer::events`]. It ends when the peer stops, and after [`Event::Failed`].
+///
+/// Asking for the next event confirms that you have stored the previous one. Until then, the peer
+/// keeps the commands that the event ends, and a stream after a crash reports them again.
 #[must_use = "a stream does nothing unless you call `next`"]
-pub struct Events<K, V>(mpsc::Receiver<Event<K, V>>);
+pub struct Events<M: StateMachine, K, V> {
+    receiver: mpsc::Receiver<Event<M, K, V>>,
+    commands: SharedCommands,
+    stream: StreamId,
+    /// The commands that the previous event has ended.
+    ended: Vec<CommandId>,
+}
 
-impl<K, V> Events<K, V> {
+impl<M: StateMachine, K, V> Events<M, K, V> {
     /// Waits for the next event. This method is cancel safe: cancelling it loses no event.
-    pub async fn next(&mut self) -> Option<Event<K, V>> {
-        self.0.recv().await
+    pub async fn next(&mut self) -> Option<Event<M, K, V>> {
+        self.confirm_previous();
+        self.receiver.recv().await.inspect(|event| self.ended = event.ended().to_vec())
     }
 
     /// Like `next`, for a thread that may block, such as one that writes to SQLite.
     ///
     /// # Panics
     /// Panics in an asynchronous task.
-    pub fn blocking_next(&mut self) -> Option<Event<K, V>> {
-        self.0.blocking_recv()
+    pub fn blocking_next(&mut self) -> Option<Event<M, K, V>> {
+        self.confirm_previous();
+        self.receiver.blocking_recv().inspect(|event| self.ended = event.ended().to_vec())
+    }
+
+    fn confirm_previous(&mut self) {
+        if !self.ended.is_empty() {
+            let ended = std::mem::take(&mut self.ended);
+            self.commands.send_modify(|all| ended.into_iter().for_each(|id| all.on_read(id, self.stream)));
+        }
     }
 }
 
-impl<K, V> fmt::Debug for Events<K, V> {
+impl<M: StateMachine, K, V> Drop for Events<M, K, V> {
+    fn drop(&mut self) {
+        self.commands.send_modify(|commands| commands.close_stream(self.stream));
+    }
+}
+
+impl<M: StateMachine, K, V> fmt::Debug for Events<M, K, V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Events").finish_non_exhaustive()
     }
 }
 
-impl<M: StateMachine<Query: Send, Response: Send, Error: Send>> Peer<M> {
+impl<M: StateMachine<Command: Send, Query: Send, Response: Send, Error: Send>> Peer<M> {
     /// Streams every change of a [tracked](crate::Table::tracked) table since `from`, together with
-    /// the group's health, its liars and its proposals. Use [`Cursor::START`] for an empty
-    /// database.
+    /// this peer's commands, and the group's health, liars and proposals. Use [`Cursor::START`] for
+    /// an empty database.
     ///
     /// The rows come from the state machine's own query, which returns
     /// [`Table::changes`](crate::Table::changes) and decides what each caller may see. Enough
@@ -108,7 +76,7 @@ impl<M: StateMachine<Query: Send, Response: Send, Error: Send>> Peer<M> {
     /// this peer was away. A row that has changed several times in the meantime arrives only once.
     /// If the group's history is no longer the one that led to `from`, the stream starts again
     /// by itself, with an [`Event::Data`] that replaces all rows.
-    pub fn events<K: Send + 'static, V: Send + 'static>(&self, from: Cursor) -> Events<K, V>
+    pub fn events<K: Send + 'static, V: Send + 'static>(&self, from: Cursor) -> Events<M, K, V>
     where
         M: StateMachine<Query = Cursor, Response = Changes<K, V>>,
     {
@@ -123,35 +91,90 @@ impl<M: StateMachine<Query: Send, Response: Send, Error: Send>> Peer<M> {
         from: Cursor,
         query: impl Fn(Cursor) -> M::Query + Send + Sync + 'static,
         changes: impl Fn(M::Response) -> Option<Changes<K, V>> + Send + Sync + 'static,
-    ) -> Events<K, V> {
+    ) -> Events<M, K, V> {
         let (events, receiver) = mpsc::channel(1);
         let (obstacle, obstacles) = watch::channel(None);
         let state = self.inner.state.clone();
+        let commands = self.inner.commands.clone();
+        let mut stream = 0;
+        commands.send_modify(|commands| stream = commands.open_stream());
+        let me = self.key();
         let reader = Reader::<M, K, V> {
             query: Box::new(query),
             changes: Box::new(changes),
             events: events.clone(),
             obstacle,
+            commands: commands.clone(),
         };
         self.inner.runtime.spawn(async move {
             let error = tokio::select! {
                 () = events.closed() => return,
                 error = reader.run(from, state.clone()) => error,
                 error = report(state, obstacles, &events) => error,
+                () = report_commands(&reader.commands, stream, me, &events) => return,
             };
             if !matches!(error, PeerError::Stopped) {
                 drop(events.send(Event::Failed(error)).await);
             }
         });
-        Events(receiver)
+        Events { receiver, commands, stream, ended: Vec::new() }
     }
 }
 
-/// Sends the events other than data, until the peer ends. `obstacle` says why reading fails.
-async fn report<K, V>(
+/// Sends the events about single commands, until the stream is dropped.
+async fn report_commands<M: StateMachine, K, V>(
+    commands: &SharedCommands,
+    stream: StreamId,
+    me: PublicKey,
+    events: &mpsc::Sender<Event<M, K, V>>,
+) {
+    let mut changes = commands.subscribe();
+    let mut revision = 0;
+    let mut deferred = None;
+    // The event is chosen only once there is room for it. Otherwise, the reader could report a
+    // command as settled before this function reports it as unconfirmed.
+    while let Ok(room) = events.reserve().await {
+        let event = {
+            let commands = changes.borrow_and_update();
+            let mut event = None;
+            while event.is_none()
+                && let Some((next, command)) = commands.after(revision, stream)
+            {
+                revision = next;
+                event = event_of(command, me);
+            }
+            event.or_else(|| {
+                let earlier = std::mem::replace(&mut deferred, commands.deferred);
+                deferred.filter(|id| Some(*id) != earlier).map(|id| Event::Deferred { id })
+            })
+        };
+        if let Some(event) = event {
+            room.send(event);
+        } else {
+            drop(room);
+            drop(changes.changed().await);
+        }
+    }
+}
+
+/// Returns the event for a command's current stage. The reader reports the executed ones.
+fn event_of<M: StateMachine, K, V>(stored: &Command, author: PublicKey) -> Option<Event<M, K, V>> {
+    let id = stored.id;
+    let command = || Codec::from_bytes(&stored.bytes).ok();
+    match &stored.ending {
+        None => Some(Event::Unconfirmed { id, author, command: command()? }),
+        Some(Ending::Executed) => None,
+        Some(Ending::Cancelled) => Some(Event::Cancelled { id }),
+        Some(Ending::Unknown) => Some(Event::OutcomeUnknown { id, command: command() }),
+        Some(ending) => Some(Event::Rejected { id, command: command(), error: error_of(ending) }),
+    }
+}
+
+/// Sends the events about the group, until the peer ends. `obstacle` says why reading fails.
+async fn report<M: StateMachine, K, V>(
     mut state: watch::Receiver<State>,
     mut obstacle: watch::Receiver<Option<Health>>,
-    events: &mpsc::Sender<Event<K, V>>,
+    events: &mpsc::Sender<Event<M, K, V>>,
 ) -> PeerError {
     let mut reported = Reported::default();
     loop {
@@ -184,7 +207,11 @@ struct Reported {
 }
 
 impl Reported {
-    fn news<K, V>(&mut self, state: &State, reading: Option<Health>) -> Result<Vec<Event<K, V>>, PeerError> {
+    fn news<M: StateMachine, K, V>(
+        &mut self,
+        state: &State,
+        reading: Option<Health>,
+    ) -> Result<Vec<Event<M, K, V>>, PeerError> {
         if state.end.is_some() {
             state.running()?;
         }

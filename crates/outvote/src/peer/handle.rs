@@ -1,17 +1,19 @@
 //! The handle: opening a peer, sending commands, and stopping.
 
+use super::commands::SharedCommands;
+use super::delivering::OwnRules;
 use super::people::People;
 use super::preparation::{blocking, has_joined, prepare};
-use super::sending::{Job, answer_of, outbox};
+use super::sending::{Job, Reply, Work, outbox};
 use super::supervisor::{Phase, Running, State, Supervisor, until_running};
 use super::transports::{ByPerson, NoNetwork};
-use super::{Card, GroupKind, PeerError};
+use super::{Card, CommandId, GroupKind, PeerError, Queued};
 use crate::Health;
-use outvote_client::{ClientError, Connector, OutboxError, Outcome, SessionKey};
+use outvote_client::{ClientError, Connector, OutboxError, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::InitialState;
 use outvote_node::{NodeDir, NodeHandle};
-use outvote_sdk::client::{decode_output, encode_checked};
+use outvote_sdk::client::encode_checked;
 use outvote_sdk::codec::{Codec, CodecError};
 use outvote_sdk::{CallError, ClientExt as _, StateMachine};
 use outvote_transport::Transport;
@@ -51,6 +53,7 @@ pub(super) struct Inner {
     /// Held while an invitation is installed.
     pub(super) joining: Mutex<()>,
     pub(super) card: Card,
+    pub(super) commands: SharedCommands,
     key: SessionKey,
     jobs: mpsc::Sender<Job>,
 }
@@ -78,18 +81,22 @@ impl<M: StateMachine> Peer<M> {
             let dir = dir.clone();
             let key = Arc::clone(&key);
             move || {
+                let rules = OwnRules::of(&machine);
                 let application = machine.into_application();
                 let card = prepare(&dir, &key, &application)?;
-                Ok((card, InitialState::of(&application), has_joined(&dir), application))
+                Ok((card, InitialState::of(&application), has_joined(&dir), rules, application))
             }
         });
-        let (card, initial_state, has_joined, application) = preparing.await?;
+        let (card, initial_state, has_joined, rules, application) = preparing.await?;
         let key: SessionKey = key;
         let people = People::default();
         let phase = watch::Sender::new(if has_joined { Phase::Running } else { Phase::Unjoined });
         let (publisher, state) =
             watch::channel(State { health: Some(Health::NotJoined), ..State::default() });
         let (jobs, waiting) = mpsc::channel(JOBS_MAX);
+        let commands = SharedCommands::default();
+        let work =
+            Work { outbox: outbox(&dir, Arc::clone(&key)), commands: commands.clone(), jobs: waiting, rules };
         let supervisor = Supervisor {
             dir: dir.clone(),
             key: Arc::clone(&key),
@@ -99,12 +106,25 @@ impl<M: StateMachine> Peer<M> {
             state: publisher,
         };
         let runtime = Handle::current();
-        runtime.spawn(supervisor.run(Box::new(application), waiting));
+        runtime.spawn(supervisor.run(Box::new(application), work));
         if has_joined {
             until_running(state.clone()).await?;
         }
         let joining = Mutex::default();
-        let inner = Inner { dir, me, initial_state, people, phase, state, runtime, joining, card, key, jobs };
+        let inner = Inner {
+            dir,
+            me,
+            initial_state,
+            people,
+            phase,
+            state,
+            runtime,
+            joining,
+            card,
+            commands,
+            key,
+            jobs,
+        };
         Ok(Self { inner: Arc::new(inner), machine: PhantomData })
     }
 
@@ -157,22 +177,48 @@ impl<M: StateMachine> Peer<M> {
     /// Stores a command on disk, without waiting for the group.
     ///
     /// Once this has returned, the command is executed exactly once, after this peer's earlier
-    /// ones, even if you drop the result or the program is killed.
+    /// ones, even if you drop the result or the program is killed. The [events](Self::events) show
+    /// it as unconfirmed, and then as settled or rejected.
     ///
     /// # Errors
     /// Fails if the command cannot be stored, or if the peer has stopped.
     pub async fn queue(&self, command: M::Command) -> Result<Queued<M>, CallError<M>> {
         let command = encode_checked(&command).map_err(CallError::Encode)?;
-        let (stored, storing) = oneshot::channel();
         let (outcome, finished) = oneshot::channel();
-        self.inner.jobs.send(Job { command, stored, outcome }).await.map_err(|_| ClientError::Closed)?;
-        storing.await.map_err(|_| ClientError::Closed)?.map_err(CallError::Outbox)?;
-        Ok(Queued { finished, machine: PhantomData })
+        let stored = self.ask(|reply| Job::Store(command, outcome, reply)).await;
+        let id = stored.ok_or(ClientError::Closed)?.map_err(CallError::Outbox)?;
+        Ok(Queued { id, finished, commands: self.inner.commands.clone(), machine: PhantomData })
     }
 
-    /// Returns the commands that are stored but not confirmed yet, oldest first, so that a screen
-    /// can show them after a restart. A command that an earlier program has stored is an error
-    /// in the list if this program cannot decode it. The peer still sends it.
+    /// Cancels a queued command, so that it is never executed. Returns false if that is too late,
+    /// because the command may have left this device or has already ended.
+    ///
+    /// # Errors
+    /// Fails if the commands' file cannot be written, or if the peer has stopped.
+    pub async fn cancel(&self, id: CommandId) -> Result<bool, PeerError> {
+        Ok(self.ask(|reply| Job::Cancel(id, reply)).await.ok_or(PeerError::Stopped)??)
+    }
+
+    /// Deletes a command that was rejected or whose outcome is unknown, so that new streams no
+    /// longer report it. Call this once the user has seen it, or your own database has it. It has
+    /// no effect on a command that is still unconfirmed.
+    ///
+    /// # Errors
+    /// Fails if the commands' file cannot be written, or if the peer has stopped.
+    pub async fn dismiss(&self, id: CommandId) -> Result<(), PeerError> {
+        Ok(self.ask(|reply| Job::Dismiss(id, reply)).await.ok_or(PeerError::Stopped)??)
+    }
+
+    /// Lets the sending thread do a job. Returns `None` if the peer has stopped.
+    async fn ask<T>(&self, job: impl FnOnce(Reply<T>) -> Job) -> Option<Result<T, OutboxError>> {
+        let (reply, replied) = oneshot::channel();
+        self.inner.jobs.send(job(reply)).await.ok()?;
+        replied.await.ok()
+    }
+
+    /// Returns the commands that are stored but not confirmed yet, oldest first. A command that an
+    /// earlier program has stored is an error in the list if this program cannot decode it. The
+    /// peer still sends it.
     ///
     /// # Errors
     /// Fails if their file cannot be read.
@@ -213,30 +259,6 @@ impl<M: StateMachine> Peer<M> {
 
     pub(super) fn running(&self) -> Result<Running, PeerError> {
         self.inner.state.borrow().running()
-    }
-}
-
-/// A command that [`Peer::queue`] has stored. Dropping this does not cancel the command.
-pub struct Queued<M> {
-    finished: oneshot::Receiver<Result<Outcome, OutboxError>>,
-    machine: PhantomData<fn() -> M>,
-}
-
-impl<M: StateMachine> Queued<M> {
-    /// Waits until the group has executed the command, and returns its output.
-    ///
-    /// # Errors
-    /// Fails if the state machine rejects the command. After [`CallError::Postponed`], the command
-    /// is sent when the peer is opened again.
-    pub async fn output(self) -> Result<M::Output, CallError<M>> {
-        let outcome = self.finished.await.map_err(|_| CallError::Postponed)?.map_err(CallError::Outbox)?;
-        decode_output(&answer_of(&outcome))
-    }
-}
-
-impl<M> fmt::Debug for Queued<M> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Queued").finish_non_exhaustive()
     }
 }
 

@@ -15,12 +15,18 @@
 //! // Once: the founder collects each voter's `card()`. The others pass the invitation to `join`.
 //! let invitation = me.found(&cards).await?;
 //!
-//! me.send("hello".into()).await?;
+//! me.queue("hello".into()).await?;
 //! let mut events = me.events(Cursor::START);
 //! while let Some(event) = events.next().await {
 //!     match event {
-//!         Event::Data { rows, cursor, replaces_all } => {
+//!         Event::Unconfirmed { id, command, .. } => println!("show {command} in grey, as {id}"),
+//!         Event::Data { rows, settled, cursor, replaces_all } => {
 //!             println!("store {rows:?} with {cursor}; delete the earlier rows: {replaces_all}");
+//!             println!("in the same transaction, delete the grey rows {settled:?}");
+//!         }
+//!         Event::Rejected { id, error, .. } => {
+//!             println!("{id} was not sent, because {error}");
+//!             me.dismiss(id).await?;
 //!         }
 //!         // The group's health, a liar, a proposal to change the voters, or a failure.
 //!         news => println!("{news}"),
@@ -29,21 +35,27 @@
 //! # Ok(()) }
 //! ```
 //!
-//! [`OwnRows`] is a ready-made state machine in which each user writes her own rows.
+//! [`Messages`] is a ready-made state machine for a conversation, and [`OwnRows`] is one for
+//! settings and profiles.
 //!
 //! In the repository, `docs/existing-app.md` adds a `Peer` to a messenger, and
 //! `docs/reference/peer.md` covers changes of the voters, lost disks and updates.
 
 mod card;
+mod commands;
+mod delivering;
 mod error;
+mod event;
 mod events;
 mod group;
 mod handle;
 mod invitation;
 mod liars;
+mod messages;
 mod own_rows;
 mod people;
 mod preparation;
+mod queued;
 mod reading;
 mod recovery;
 mod sending;
@@ -53,9 +65,12 @@ mod transports;
 
 pub use card::Card;
 pub use error::PeerError;
-pub use events::{Event, Events};
+pub use event::Event;
+pub use events::Events;
 pub use group::Proposal;
-pub use handle::{Peer, Queued};
+pub use handle::Peer;
 pub use invitation::{GroupKind, Invitation};
+pub use messages::{Message, Messages};
 pub use own_rows::{OwnRows, Write};
+pub use queued::{CommandId, Queued};
 pub use transports::transport;

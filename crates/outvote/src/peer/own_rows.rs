@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 use std::marker::PhantomData;
 
 /// A ready-made state machine with one [tracked](Table::tracked) table, in which each user writes,
-/// edits and deletes her own rows, and everybody reads all rows.
+/// edits and deletes her own rows, and everybody reads all rows. It suits settings and profiles.
+/// For a conversation, use [`Messages`](super::Messages), in which an author cannot rewrite the past
+/// unnoticed.
 ///
 /// A row's key is the `K` that its author has chosen, together with the author's verified key. The
 /// logic's name follows from the table's name and types. If you append a variant to an enum in `V`,
@@ -25,10 +27,11 @@ pub struct OwnRows<K, V> {
     types: PhantomData<fn() -> (K, V)>,
 }
 
-/// The command of [`OwnRows`]. It is an enum so that your own rules can append variants.
+/// The command of [`OwnRows`] and [`Messages`](super::Messages). It is an enum so that your own rules
+/// can append variants.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Write<K, V> {
-    /// Stores each value under its key and the sender's. `None` removes the row.
+    /// Stores each value under its key and the sender's. `None` deletes it.
     Rows(Vec<(K, Option<V>)>),
 }
 

@@ -1,30 +1,43 @@
 //! The thread that stores a peer's commands and delivers them. It is separate from the app's
 //! runtime, because an outbox flushes its file on the caller's thread.
 
-use super::PeerError;
-use super::stalls::Deliveries;
-use super::supervisor::{Running, State, until_running};
-use outvote_client::{Client, Outbox, OutboxError, OutboxEvent, Outcome, SessionKey, StoredRequest};
+use super::commands::SharedCommands;
+use super::delivering::{Courier, OwnRules};
+use super::supervisor::State;
+use super::{CommandId, PeerError};
+use outvote_client::{Ending, Outbox, OutboxError, Outcome, Progress, SessionKey};
 use outvote_directory::ReplicaFile;
 use outvote_node::{NodeDir, NodeError};
-use outvote_types::Answer;
-use std::sync::Arc;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
 
-/// The pause after a failed delivery.
+/// The pause after the file could not be used.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// How long obsolete endings are collected, so that one write deletes many.
+const FORGETTING_PAUSE: Duration = Duration::from_millis(200);
 
-/// An encoded command. If `outcome` is dropped after the command was `stored`, the command waits
-/// for the next start.
-pub(super) struct Job {
-    pub(super) command: Vec<u8>,
-    pub(super) stored: oneshot::Sender<Result<(), OutboxError>>,
-    pub(super) outcome: oneshot::Sender<Result<Outcome, OutboxError>>,
+pub(super) type Reply<T> = oneshot::Sender<Result<T, OutboxError>>;
+/// If this is dropped, the command waits for the next start.
+type Finished = oneshot::Sender<(Ending, Option<Outcome>)>;
+
+pub(super) enum Job {
+    Store(Vec<u8>, Finished, Reply<CommandId>),
+    Cancel(CommandId, Reply<bool>),
+    Dismiss(CommandId, Reply<()>),
 }
 
 pub(super) fn outbox(dir: &NodeDir, key: SessionKey) -> Outbox {
-    Outbox::new(dir.root().join(ReplicaFile::Outbox), key)
+    Outbox::new(dir.root().join(ReplicaFile::Outbox), key).tracking()
+}
+
+/// The parts that the thread takes over.
+pub(super) struct Work {
+    pub(super) outbox: Outbox,
+    pub(super) commands: SharedCommands,
+    pub(super) jobs: mpsc::Receiver<Job>,
+    pub(super) rules: OwnRules,
 }
 
 /// The running thread.
@@ -34,26 +47,12 @@ pub(super) struct Sender {
 }
 
 impl Sender {
-    pub(super) fn start(
-        dir: &NodeDir,
-        key: SessionKey,
-        jobs: mpsc::Receiver<Job>,
-        state: watch::Sender<State>,
-    ) -> Result<Self, PeerError> {
-        let deliveries = Deliveries::default();
-        let progress = deliveries.clone();
-        let outbox = Arc::new(outbox(dir, key).on_event(move |event| {
-            if let OutboxEvent::Delivered { outcome, .. } = event {
-                progress.on_progress();
-                outcome.into_iter().for_each(log_rejection);
-            }
-        }));
+    pub(super) fn start(work: Work, state: watch::Sender<State>) -> Result<Self, PeerError> {
         let (stop, stopping) = oneshot::channel();
         let (done, stopped) = oneshot::channel();
         let thread = tokio::runtime::Builder::new_current_thread().enable_all().build().and_then(|runtime| {
             std::thread::Builder::new().name("outbox".into()).spawn(move || {
-                runtime.spawn(deliveries.clone().report(state.clone()));
-                runtime.block_on(serve(outbox, jobs, state.subscribe(), deliveries, stopping));
+                runtime.block_on(serve(work, state, stopping));
                 drop(runtime);
                 let _ = done.send(());
             })
@@ -69,88 +68,143 @@ impl Sender {
     }
 }
 
-async fn serve(
-    outbox: Arc<Outbox>,
-    mut jobs: mpsc::Receiver<Job>,
-    state: watch::Receiver<State>,
-    deliveries: Deliveries,
-    mut stopping: oneshot::Receiver<()>,
-) {
-    tokio::spawn(flush(Arc::clone(&outbox), state.clone(), deliveries.clone()));
-    loop {
-        let is_open = !jobs.is_closed();
-        let job = tokio::select! {
-            job = jobs.recv() => job,
-            _ = &mut stopping, if is_open => {
-                jobs.close();
-                continue;
-            }
-        };
-        let Some(Job { command, stored, outcome }) = job else { return };
-        let outbox = Arc::clone(&outbox);
-        let state = state.clone();
-        let deliveries = deliveries.clone();
-        let (storing, attempted) = oneshot::channel::<()>();
-        tokio::spawn(async move {
-            let request = match outbox.store(command) {
-                Ok(request) => request,
-                Err(error) => return drop(stored.send(Err(error))),
-            };
-            drop(stored.send(Ok(())));
-            drop(storing);
-            if let Ok(Running { client, .. }) = until_running(state).await {
-                let result = deliveries.count(deliver(&request, &client)).await;
-                if let Err(Ok(unread)) = outcome.send(result) {
-                    log_rejection(&unread);
-                }
-            }
-        });
-        // This keeps the commands in order.
-        let _ = attempted.await;
-    }
-}
-
-async fn deliver(request: &StoredRequest<'_>, client: &Client) -> Result<Outcome, OutboxError> {
-    loop {
-        match request.deliver(client).await {
-            Ok(finished) => return Ok(finished.outcome),
-            Err(error) if request.is_waiting().is_ok_and(|is_waiting| !is_waiting) => return Err(error),
-            Err(error) => pause_after(&error).await,
-        }
-    }
-}
-
-/// Delivers the commands that an earlier run has left.
-async fn flush(outbox: Arc<Outbox>, state: watch::Receiver<State>, deliveries: Deliveries) {
-    let Ok(Running { client, .. }) = until_running(state).await else { return };
-    let delivery = async {
-        while let Err(error) = outbox.flush(&client).await {
+async fn serve(work: Work, state: watch::Sender<State>, stopping: oneshot::Receiver<()>) {
+    let Work { outbox, commands, jobs, rules } = work;
+    let queue = Queue { outbox, commands, is_loaded: Cell::new(false), callers: RefCell::default() };
+    let background = async {
+        while let Err(error) = queue.load() {
             pause_after(&error).await;
         }
+        let courier = Courier { queue: &queue, rules, state };
+        tokio::join!(courier.run(), queue.keep_forgetting());
     };
-    deliveries.count(delivery).await;
+    tokio::select! {
+        () = queue.do_jobs(jobs, stopping) => {}
+        () = background => {}
+    }
+    // If this fails, the next run reports those endings once more.
+    drop(queue.forget_obsolete());
 }
 
-async fn pause_after(error: &OutboxError) {
+/// Keeps the outbox, the shared commands and the waiting callers in step.
+pub(super) struct Queue {
+    pub(super) outbox: Outbox,
+    pub(super) commands: SharedCommands,
+    is_loaded: Cell<bool>,
+    callers: RefCell<BTreeMap<CommandId, Finished>>,
+}
+
+impl Queue {
+    /// Reads the commands that earlier runs have left, unless that has been done.
+    fn load(&self) -> Result<(), OutboxError> {
+        if !self.is_loaded.get() {
+            let stored = self.outbox.load_tracked()?;
+            self.commands.send_modify(|commands| {
+                for request in stored {
+                    commands.add(CommandId(request.id), request.operation.into(), request.ending);
+                }
+            });
+            self.is_loaded.set(true);
+        }
+        Ok(())
+    }
+
+    /// Returns after the last job that was handed over before the stop.
+    async fn do_jobs(&self, mut jobs: mpsc::Receiver<Job>, mut stopping: oneshot::Receiver<()>) {
+        let mut is_stopping = false;
+        loop {
+            let job = tokio::select! {
+                job = jobs.recv() => job,
+                _ = &mut stopping, if !is_stopping => {
+                    is_stopping = true;
+                    jobs.close();
+                    continue;
+                }
+            };
+            match job {
+                Some(Job::Store(command, finished, reply)) => drop(reply.send(self.store(command, finished))),
+                Some(Job::Cancel(id, reply)) => drop(reply.send(self.cancel(id))),
+                Some(Job::Dismiss(id, reply)) => drop(reply.send(self.dismiss(id))),
+                None => return,
+            }
+            // A steady supply of jobs must not hold up the delivery.
+            tokio::task::yield_now().await;
+        }
+    }
+
+    fn store(&self, command: Vec<u8>, finished: Finished) -> Result<CommandId, OutboxError> {
+        self.load()?;
+        let bytes = command.as_slice().into();
+        let id = CommandId(self.outbox.store_tracked(command)?);
+        self.callers.borrow_mut().insert(id, finished);
+        self.commands.send_modify(|commands| commands.add(id, bytes, None));
+        Ok(id)
+    }
+
+    fn cancel(&self, id: CommandId) -> Result<bool, OutboxError> {
+        self.load()?;
+        let is_cancelled = self.outbox.cancel(id.0)?;
+        if is_cancelled {
+            self.on_progress(Progress::Ended(id.0, Ending::Cancelled, None));
+            self.commands.send_modify(|commands| commands.on_returned(id));
+        }
+        Ok(is_cancelled)
+    }
+
+    fn dismiss(&self, id: CommandId) -> Result<(), OutboxError> {
+        self.load()?;
+        self.outbox.forget(&[id.0])?;
+        self.commands.send_modify(|commands| commands.on_dismissed(id));
+        Ok(())
+    }
+
+    pub(super) fn on_progress(&self, progress: Progress) {
+        match progress {
+            Progress::Sending(ids) => self.commands.send_modify(|commands| {
+                commands.in_flight = ids.into_iter().map(CommandId).collect();
+            }),
+            Progress::Deferred(id) => self.commands.send_modify(|commands| {
+                commands.in_flight.remove(&CommandId(id));
+                commands.deferred = Some(CommandId(id));
+            }),
+            Progress::Ended(id, ending, outcome) => {
+                let block = match &outcome {
+                    Some(Outcome::Committed(done)) => Some(done.sequence),
+                    _ => None,
+                };
+                self.commands.send_modify(|commands| commands.end(CommandId(id), ending.clone(), block));
+                if let Some(caller) = self.callers.borrow_mut().remove(&CommandId(id)) {
+                    drop(caller.send((ending, outcome)));
+                }
+            }
+        }
+    }
+
+    /// Never returns.
+    async fn keep_forgetting(&self) {
+        let mut commands = self.commands.subscribe();
+        while commands.wait_for(|commands| !commands.obsolete.is_empty()).await.is_ok() {
+            tokio::time::sleep(FORGETTING_PAUSE).await;
+            if let Err(error) = self.forget_obsolete() {
+                pause_after(&error).await;
+            }
+        }
+    }
+
+    fn forget_obsolete(&self) -> Result<(), OutboxError> {
+        let ids: Vec<_> = self.commands.borrow().obsolete.iter().map(|id| id.0).collect();
+        if !ids.is_empty() {
+            self.outbox.forget(&ids)?;
+            self.commands.send_modify(|commands| drop(commands.obsolete.drain(..ids.len())));
+        }
+        Ok(())
+    }
+}
+
+pub(super) async fn pause_after(error: &OutboxError) {
     // The health already explains a failure of the client.
     if !matches!(error, OutboxError::Client(_)) {
         tracing::warn!(%error, "cannot deliver the stored commands yet");
     }
     tokio::time::sleep(RETRY_PAUSE).await;
-}
-
-fn log_rejection(outcome: &Outcome) {
-    if let Answer::Refused { code, .. } = answer_of(outcome) {
-        tracing::warn!(code, "the group has rejected a command whose output nobody awaits");
-    }
-}
-
-/// Returns the result of a request with one command.
-pub(super) fn answer_of(outcome: &Outcome) -> Answer {
-    let unknown = || Answer::refused("unknown-outcome", "the replicas sent no result");
-    match outcome {
-        Outcome::Committed(done) => done.answer().cloned().unwrap_or_else(unknown),
-        Outcome::Rejected(rejected) => Answer::refused(&rejected.code, &rejected.reason),
-        Outcome::Pending => unknown(),
-    }
 }

@@ -14,16 +14,23 @@ const PATIENCE: Duration = Duration::from_secs(10);
 #[derive(Clone, Default)]
 pub(super) struct Deliveries(watch::Sender<usize>);
 
+struct Counted<'a>(&'a Deliveries);
+
+impl Drop for Counted<'_> {
+    fn drop(&mut self) {
+        self.0.0.send_modify(|count| *count -= 1);
+    }
+}
+
 impl Deliveries {
-    /// Counts `delivery` until it ends.
+    /// Counts `delivery` until it ends or is cancelled.
     pub(super) async fn count<T>(&self, delivery: impl Future<Output = T>) -> T {
         self.0.send_if_modified(|count| {
             *count += 1;
             *count == 1
         });
-        let result = delivery.await;
-        self.0.send_modify(|count| *count -= 1);
-        result
+        let _counted = Counted(self);
+        delivery.await
     }
 
     /// Notes that a delivery of several commands has finished one of them.

@@ -3,7 +3,7 @@
 use super::group::proposals;
 use super::people::People;
 use super::preparation::blocking;
-use super::sending::{Job, Sender};
+use super::sending::{Sender, Work};
 use super::{PeerError, Proposal, liars};
 use crate::Health;
 use crate::single::start_checked;
@@ -15,7 +15,7 @@ use outvote_types::{Evidence, PublicKey};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::watch;
 
 /// The pause after a look at the replica's status, which changes with every block.
 const STATUS_PAUSE: Duration = Duration::from_millis(100);
@@ -77,8 +77,8 @@ pub(super) struct Supervisor {
 
 impl Supervisor {
     /// Runs until the replica fails, or until the handles ask for a stop or are all dropped.
-    pub(super) async fn run(self, application: Box<dyn Application>, jobs: mpsc::Receiver<Job>) {
-        let sender = Sender::start(&self.dir, Arc::clone(&self.key), jobs, self.state.clone());
+    pub(super) async fn run(self, application: Box<dyn Application>, work: Work) {
+        let sender = Sender::start(work, self.state.clone());
         let result = match sender {
             Ok(sender) => {
                 let result = self.serve(application).await;

@@ -46,6 +46,13 @@ impl<K, V> Changes<K, V> {
         (self.next > from.sequence.0)
             .then_some(Cursor { sequence: outvote_types::Sequence(self.next), ..from })
     }
+
+    /// Returns true if this page, which began at `from`, may have ended at the limit on its rows.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_full(&self, from: Cursor) -> bool {
+        self.next.saturating_sub(from.sequence.0) >= PAGE_ROWS as u64
+    }
 }
 
 impl<K: Key, V: Codec> Table<K, V> {

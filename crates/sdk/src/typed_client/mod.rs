@@ -22,7 +22,7 @@ use crate::codec::Codec;
 use crate::query_version::encode_query;
 use crate::state_machine::StateMachine;
 use outvote_client::{Client, ClientError, Executed, Receipt};
-use outvote_types::PublicKey;
+use outvote_types::{PublicKey, Sequence};
 use std::fmt;
 use std::marker::PhantomData;
 
@@ -92,8 +92,22 @@ impl<M: StateMachine> TypedClient<M> {
     /// # Errors
     /// Fails if the state machine returns an error, or if too few replicas respond in time.
     pub async fn query_stale(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
+        Ok(self.query_stale_with_block(query).await?.0)
+    }
+
+    /// Like [`query_stale`](Self::query_stale), but also returns a block whose commands the
+    /// response reflects.
+    ///
+    /// # Errors
+    /// Fails like `query_stale`.
+    #[doc(hidden)]
+    pub async fn query_stale_with_block(
+        &self,
+        query: M::Query,
+    ) -> Result<(M::Response, Sequence), CallError<M>> {
         let bytes = encode_query::<M>(&query).map_err(CallError::Encode)?;
-        decode_response(&self.client.read_stale(bytes).await?.answer)
+        let answered = self.client.read_stale(bytes).await?;
+        Ok((decode_response(&answered.answer)?, answered.sequence))
     }
 
     /// Like [`query_latest`](Self::query_latest), but also returns a proof that anyone can check

@@ -122,7 +122,8 @@ async fn a_rebuild_corrects_the_rows_and_like_a_successor_makes_the_stream_repla
     let rebuild = || Peer::rebuild(root.path(), || Sum::<2> { is_wrong: false });
     let peer = Peer::open_alone(root.path(), Sum::<1> { is_wrong: true }, key_pair(0)).await.unwrap();
     peer.send(10).await.unwrap();
-    let Some(Event::Data { rows, cursor, replaces_all: false }) = next(&mut peer.events(Cursor::START)).await
+    let Some(Event::Data { rows, cursor, replaces_all: false, .. }) =
+        next(&mut peer.events(Cursor::START)).await
     else {
         panic!("no data")
     };
@@ -148,7 +149,7 @@ async fn a_rebuild_corrects_the_rows_and_like_a_successor_makes_the_stream_repla
         assert_eq!(rows, [((), Some(10))]);
     }
     peer.send(5).await.unwrap();
-    let Some(Event::Data { rows, cursor, replaces_all: false }) = next(&mut events).await else {
+    let Some(Event::Data { rows, cursor, replaces_all: false, .. }) = next(&mut events).await else {
         panic!("no data")
     };
     assert_eq!(rows, [((), Some(15))]);

@@ -1,7 +1,7 @@
 //! Test fixture: a messenger, and friends who run it in this process.
 
 use crate::peers::{PATIENCE, until};
-use outvote::peer::{Event, Events, GroupKind, Proposal};
+use outvote::peer::{CommandId, Event, Events, GroupKind, Proposal};
 use outvote::prelude::*;
 use outvote::transport::MemoryTransport;
 use outvote::{Health, KeyPair};
@@ -82,17 +82,31 @@ pub(super) fn key(friend: u8) -> PublicKey {
 pub(super) struct Screen {
     pub(super) rows: BTreeMap<u64, String>,
     pub(super) cursor: Cursor,
+    /// The unconfirmed commands, in the order of their events.
+    pub(super) grey: Vec<(CommandId, Command)>,
+    /// The commands that have ended without being executed, with a description.
+    pub(super) failed: BTreeMap<CommandId, String>,
     pub(super) health: Option<Health>,
     pub(super) liars: Vec<PublicKey>,
     pub(super) has_lost_vote: bool,
     pub(super) proposals: Vec<Proposal>,
 }
 
-async fn show(mut events: Events<u64, String>, screen: Arc<Mutex<Screen>>) {
+async fn show(mut events: Events<Chat, u64, String>, screen: Arc<Mutex<Screen>>) {
     while let Some(event) = events.next().await {
         let mut screen = screen.lock().unwrap();
+        screen.grey.retain(|(id, _)| !event.ended().contains(id));
         match event {
-            Event::Data { rows, cursor, replaces_all } => {
+            Event::Unconfirmed { id, command, .. } => {
+                if screen.grey.iter().all(|(known, _)| *known != id) {
+                    screen.grey.push((id, command));
+                }
+            }
+            Event::Rejected { id, .. }
+            | Event::OutcomeUnknown { id, .. }
+            | Event::Cancelled { id }
+            | Event::Deferred { id } => drop(screen.failed.insert(id, event.to_string())),
+            Event::Data { rows, cursor, replaces_all, .. } => {
                 if replaces_all {
                     screen.rows.clear();
                 }
@@ -205,11 +219,12 @@ impl Friends {
         self.send(friend, Command::Say(text.into())).await
     }
 
-    /// Waits until every running friend shows exactly these texts.
+    /// Waits until every running friend shows exactly these texts, and nothing unconfirmed.
     pub(super) async fn until_all_show(&self, texts: &[&str]) {
         for friend in self.running.keys() {
             until(&format!("friend {friend} shows {texts:?}"), || {
-                self.screen(*friend).rows.values().eq(texts)
+                let screen = self.screen(*friend);
+                screen.rows.values().eq(texts) && screen.grey.is_empty()
             })
             .await;
         }

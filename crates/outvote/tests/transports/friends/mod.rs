@@ -3,6 +3,8 @@
 mod app;
 
 mod alone;
+mod commands;
 mod groups;
+mod messages;
 mod reading;
 mod stories;

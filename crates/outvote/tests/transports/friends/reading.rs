@@ -6,11 +6,12 @@ use outvote::peer::{Event, Events, GroupKind, PeerError};
 use outvote::prelude::*;
 use outvote::{Answer, Health};
 
-/// Returns the next event that is not about a working group.
-pub(super) async fn next<K, V>(events: &mut Events<K, V>) -> Option<Event<K, V>> {
+/// Returns the next event that is not about a working group or an unconfirmed command.
+pub(super) async fn next<M: StateMachine, K, V>(events: &mut Events<M, K, V>) -> Option<Event<M, K, V>> {
     loop {
         match tokio::time::timeout(PATIENCE, events.next()).await.unwrap() {
             Some(Event::Health(health)) if !matches!(health, Health::NeedsUpdate { .. }) => {}
+            Some(Event::Unconfirmed { .. }) => {}
             other => return other,
         }
     }
@@ -29,7 +30,7 @@ async fn a_backlog_larger_than_a_response_arrives_in_pages_and_resumes_from_each
     let mut from = Cursor::START;
     let mut all = Vec::new();
     while all.len() < 20 {
-        let Some(Event::Data { rows, cursor, replaces_all: false }) = next(&mut peer.events(from)).await
+        let Some(Event::Data { rows, cursor, replaces_all: false, .. }) = next(&mut peer.events(from)).await
         else {
             panic!("no data")
         };

@@ -59,7 +59,7 @@ pub(super) async fn all_rows(page_after: impl AsyncFn(Cursor) -> Changes<RowKey,
 /// A state machine with one tracked table of texts.
 pub(super) trait App:
     StateMachine<
-        Command: Serialize,
+        Command: Serialize + Send,
         Output: Debug,
         Query = Cursor,
         Response = Changes<RowKey, String>,

@@ -34,16 +34,19 @@ pub(super) struct Screen {
     problems: Vec<String>,
 }
 
-async fn show(mut events: Events<RowKey, String>, screen: Arc<Mutex<Screen>>) {
+async fn show<M: App>(mut events: Events<M, RowKey, String>, screen: Arc<Mutex<Screen>>) {
     while let Some(event) = events.next().await {
         let mut screen = screen.lock().unwrap();
         match event {
-            Event::Data { rows, cursor, replaces_all: false } => {
+            Event::Data { rows, cursor, replaces_all: false, .. } => {
                 screen.received.extend(rows.iter().map(|(key, _)| row_name(*key)));
                 apply_changes(&mut screen.database.rows, rows);
                 screen.database.cursor = Some(cursor.to_string());
             }
-            Event::Health(_) => {}
+            // Some recorded commands break the rules on purpose.
+            Event::Health(_)
+            | Event::Unconfirmed { .. }
+            | Event::Rejected { error: CallError::Application(_), .. } => {}
             Event::Proposal(proposal) => screen.proposals.push(proposal),
             problem => screen.problems.push(format!("{problem:?}")),
         }

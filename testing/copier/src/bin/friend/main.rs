@@ -116,8 +116,11 @@ fn follow(peer: &Peer<Chat>, mut database: Connection) -> Result<()> {
     let name = |key: &PublicKey| number_of(key).map_or("?".into(), |friend| friend.to_string());
     while let Some(event) = events.blocking_next() {
         let transaction = database.transaction()?;
+        for id in event.ended() {
+            transaction.execute("DELETE FROM facts WHERE name = ?", [format!("grey {id}")])?;
+        }
         let fact = match event {
-            Event::Data { rows, cursor, replaces_all } => {
+            Event::Data { rows, cursor, replaces_all, .. } => {
                 if replaces_all {
                     transaction.execute("DELETE FROM messages", [])?;
                 }
@@ -137,6 +140,10 @@ fn follow(peer: &Peer<Chat>, mut database: Connection) -> Result<()> {
             Event::VoteLost => ("lost vote".into(), String::new()),
             // The others' approvals may have been enough, and the proposal is then gone.
             Event::Proposal(proposal) => ("approval".into(), format!("{:?}", peer.approve(&proposal))),
+            Event::Unconfirmed { id, .. } | Event::Deferred { id } => (format!("grey {id}"), String::new()),
+            Event::Rejected { .. } | Event::OutcomeUnknown { .. } | Event::Cancelled { .. } => {
+                ("failure".into(), event.to_string())
+            }
             Event::Failed(error) => return Err(error.into()),
         };
         transaction.execute("REPLACE INTO facts VALUES (?, ?)", fact)?;
