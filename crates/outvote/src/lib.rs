@@ -127,6 +127,8 @@ pub mod replica;
 pub mod setup;
 pub mod snapshot;
 pub mod testing;
+#[doc(hidden)]
+pub mod unconfirmed;
 #[cfg(feature = "unstable")]
 pub mod unstable;
 

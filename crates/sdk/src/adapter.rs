@@ -2,6 +2,7 @@
 
 use crate::active_rules;
 use crate::codec::{Codec, CodecError};
+use crate::member_list::{self, MemberList};
 use crate::query_version::decode_query;
 use crate::rules::{self, TypedSwitch};
 use crate::state_machine::StateMachine;
@@ -51,11 +52,18 @@ impl<M: StateMachine> Application for TypedApplication<M> {
             return M::malformed();
         }
         match Codec::from_bytes(operation) {
+            Ok(_)
+                if !context.is_scheduler()
+                    && !member_list::admits::<M>(Some(&context.author), &state.reader()) =>
+            {
+                member_list::rejection()
+            }
             Ok(command) if self.machine.is_enabled(&command, &state.reader()) => {
                 to_answer(self.machine.apply(context, command, state), M::encode_output)
             }
             Ok(_) => M::malformed(),
             Err(_) => rules::try_switch::<M>(context, operation, state, self.is_sandbox)
+                .or_else(|| member_list::try_change::<M>(context, operation, state))
                 .unwrap_or_else(M::malformed),
         }
     }
@@ -71,6 +79,14 @@ impl<M: StateMachine> Application for TypedApplication<M> {
         }
         if let Some(rejection) = rules::reject_ordered_query(&self.machine, state) {
             return rejection;
+        }
+        if !member_list::admits::<M>(state.caller().as_ref(), state) {
+            return member_list::rejection();
+        }
+        if query == member_list::MARK && !state.is_ordered() {
+            let list =
+                if member_list::is_supported::<M>() { MemberList::of(state) } else { MemberList::Open };
+            return Answer::done(list.encode());
         }
         // The result of an ordered query is replicated, so it must be the same in every build.
         let _checking = self.checks.as_ref().filter(|_| !state.is_ordered()).map(Checks::start_query);
@@ -93,8 +109,13 @@ impl<M: StateMachine> Application for TypedApplication<M> {
     }
 
     fn account_of(&self, author: &PublicKey, operation: &[u8], state: &StateReader<'_>) -> Account {
-        Codec::from_bytes(operation)
-            .map_or(Account::Author, |command| self.machine.account_of(author, &command, state))
+        Codec::from_bytes(operation).map_or(Account::Author, |command| {
+            if member_list::admits::<M>(Some(author), state) {
+                self.machine.account_of(author, &command, state)
+            } else {
+                Account::Stranger
+            }
+        })
     }
 
     fn frees_space(&self, operation: &[u8], state: &StateReader<'_>) -> bool {
@@ -143,6 +164,9 @@ impl<M: StateMachine> Application for TypedApplication<M> {
     }
 
     fn may_access(&self, query: &[u8], id: BlobId, state: &StateReader<'_>) -> BlobAccess {
+        if !member_list::admits::<M>(state.caller().as_ref(), state) {
+            return BlobAccess::Denied;
+        }
         decode_query::<M>(query, state)
             .map_or(BlobAccess::Denied, |query| self.machine.may_access(query, id, state))
     }

@@ -42,7 +42,10 @@ pub use crate::typed_client::{
     TypedExecution, TypedWatch,
 };
 #[doc(hidden)]
-pub use crate::typed_client::{decode_output, encode_checked};
+pub use crate::{
+    query_version::encode_query,
+    typed_client::{decode_output, decode_response, encode_checked},
+};
 pub use outvote_client::{
     Client, ClientBuilder, ClientConfig, ClientError, ConnectionState, Outbox, OutboxError, OutboxEvent,
     RequestId, StoredRequest, VersionMismatch, WatchError,

@@ -62,6 +62,8 @@ pub mod client;
 pub mod codec;
 pub mod committee;
 pub mod keys;
+#[doc(hidden)]
+pub mod member_list;
 pub mod prelude;
 pub mod proofs;
 pub mod protocol;

@@ -11,7 +11,11 @@ const MARK: &[u8] = b"\xff\xff\xff\xff\xffoutvote-query/1";
 /// The code of the rejection for a query of another version.
 pub(crate) const TYPES_CHANGED: &str = "types-changed";
 
-pub(crate) fn encode_query<M: StateMachine>(query: &M::Query) -> Result<Vec<u8>, CodecError> {
+/// Returns the bytes that a client sends for a query.
+///
+/// # Errors
+/// Fails if the query cannot be encoded.
+pub fn encode_query<M: StateMachine>(query: &M::Query) -> Result<Vec<u8>, CodecError> {
     let bytes = encode_checked(query)?;
     Ok(if M::QUERY_VERSION > 1 { [MARK, &M::QUERY_VERSION.to_le_bytes(), &bytes].concat() } else { bytes })
 }

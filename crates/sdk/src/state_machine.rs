@@ -37,6 +37,7 @@ const RESPONSE_TAG: u8 = 1;
 /// | --- | --- |
 /// | `application-error` | Your own error. A client on bytes gets it encoded, in hexadecimal |
 /// | `malformed-input` | The bytes do not decode as a `Command` or `Query` |
+/// | `not-a-member` | The key is not among the members of a `Peer`'s group |
 /// | `types-changed` | The query comes from a client with another `QUERY_VERSION` |
 /// | `application-panicked` | Your code panicked. Each replica logs the panic's message |
 /// | `unencodable-result` | The output, response or error cannot be encoded |
@@ -70,6 +71,14 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Whether the typed client proves its key with queries and blob transfers. Set this to true
     /// to use [`StateReader::caller`] in an application that is not private.
     const IDENTIFIES_CALLERS: bool = Self::PRIVATE;
+
+    /// Set this to true if every member of a `Peer`'s group may see every command, including those
+    /// that `apply` will reject. Members who are online then show each other's commands as
+    /// unconfirmed while there is no quorum, and voters carry them on after their authors have
+    /// left.
+    ///
+    /// Keep the default if your query hides anything from some members.
+    const SHARES_COMMANDS: bool = false;
 
     /// The age by which replicas erase old commands and deleted rows from their files, unless an
     /// operator sets `limits.forget_after`. The tables stay, but older receipts and subscriptions

@@ -43,6 +43,9 @@ pub enum Health {
     Stuck { who: Vec<PublicKey>, needed: usize },
     /// This [`Peer`](crate::Peer) has not founded or joined a group yet.
     NotJoined,
+    /// This [`Peer`](crate::Peer) is not among its group's members. It reads nothing, and its
+    /// commands wait, until a voter [adds](crate::Peer::add) it.
+    NotAMember,
     /// The members report no obstacle, but they do not confirm this program's commands, or too few
     /// of them give it matching responses. A liar may be withholding a vote that is needed.
     NoResponse,
@@ -57,7 +60,7 @@ impl Health {
 
     pub(crate) fn who_mut(&mut self) -> &mut [PublicKey] {
         match self {
-            Self::Writable | Self::NotJoined | Self::NoResponse => &mut [],
+            Self::Writable | Self::NotJoined | Self::NotAMember | Self::NoResponse => &mut [],
             Self::NeedsOnline { who, .. }
             | Self::NeedsUpdate { who, .. }
             | Self::NeedsPreviousProgram { who, .. }
@@ -76,6 +79,7 @@ impl Health {
         let Some((who, needed, [singular, plural])) = self.obstacle() else {
             return String::from(match self {
                 Self::NotJoined => "waiting for an invitation to a group",
+                Self::NotAMember => "you are not a member of this group",
                 Self::NoResponse => "the group does not respond",
                 _ => "writable",
             });
@@ -92,7 +96,7 @@ impl Health {
     /// Returns `who`, `needed`, and the remedy for one member and for several.
     fn obstacle(&self) -> Option<(&[PublicKey], usize, [&'static str; 2])> {
         let (who, needed, remedy) = match self {
-            Self::Writable | Self::NotJoined | Self::NoResponse => return None,
+            Self::Writable | Self::NotJoined | Self::NotAMember | Self::NoResponse => return None,
             Self::NeedsOnline { who, needed } => (who, needed, ["can be reached"; 2]),
             Self::NeedsUpdate { who, needed } => (who, needed, ["has updated", "have updated"]),
             Self::NeedsPreviousProgram { who, needed } => {

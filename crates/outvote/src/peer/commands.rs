@@ -1,11 +1,12 @@
-//! The stage of each of a peer's commands, which the sending thread writes and the streams read.
+//! The stage of each command that a peer shows, which the sending thread writes and the streams
+//! read.
 //!
 //! Each change gives a command the next revision, so a stream only has to remember a number. A
 //! command stays here, and its ending on disk, until the app is known to have learnt that ending.
 
 use super::CommandId;
 use outvote_client::Ending;
-use outvote_types::Sequence;
+use outvote_types::{PublicKey, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -20,6 +21,8 @@ pub(super) type SharedCommands = watch::Sender<Commands>;
 
 pub(super) struct Command {
     pub(super) id: CommandId,
+    /// `None` for this peer's own commands.
+    pub(super) author: Option<PublicKey>,
     /// The encoded command. It is empty once the command was executed or cancelled.
     pub(super) bytes: Arc<[u8]>,
     /// `None` while the command is in the queue.
@@ -37,13 +40,21 @@ pub(super) struct Command {
 pub(super) struct Commands {
     by_revision: BTreeMap<u64, Command>,
     revisions: BTreeMap<CommandId, u64>,
-    latest_revision: u64,
+    pub(super) latest_revision: u64,
     /// The revisions of the executed and the cancelled commands, which need no dismissal.
     harmless: BTreeSet<u64>,
     streams: BTreeSet<StreamId>,
     next_stream: StreamId,
-    /// The number of commands in the queue.
+    /// The number of own commands in the queue, and of those that have ended in this run.
     pub(super) queued: usize,
+    pub(super) own_endings: u64,
+    /// The same for the other members' commands.
+    pub(super) foreign: usize,
+    pub(super) foreign_endings: u64,
+    /// Whether a voter has listed the other members' commands in this run.
+    pub(super) has_listing: bool,
+    /// The unconfirmed commands of which there is another version, with their authors.
+    pub(super) conflicts: BTreeMap<CommandId, PublicKey>,
     /// The commands that were sent, and have not ended.
     pub(super) in_flight: BTreeSet<CommandId>,
     /// The command that waits for the voters to update.
@@ -58,14 +69,35 @@ impl Commands {
     /// Adds a command that is new, or that an earlier run has stored.
     pub(super) fn add(&mut self, id: CommandId, bytes: Arc<[u8]>, ending: Option<Ending>) {
         self.queued += usize::from(ending.is_none());
-        let read_by = Vec::new();
-        self.insert(Command { id, bytes, ending, block: None, is_known: false, hidden_from: None, read_by });
+        self.insert(Command::new(id, None, bytes, ending));
+    }
+
+    /// Adds another member's unconfirmed command. An earlier run may have left it as executed.
+    pub(super) fn add_foreign(&mut self, id: CommandId, author: PublicKey, bytes: Arc<[u8]>) {
+        self.remove(id);
+        self.obsolete.retain(|obsolete| *obsolete != id);
+        self.foreign += 1;
+        self.in_flight.insert(id);
+        self.insert(Command::new(id, Some(author), bytes, None));
+    }
+
+    /// Settles another member's command in the state after `block`, whatever its outcome was.
+    pub(super) fn end_foreign(&mut self, id: CommandId, block: Sequence) {
+        self.end(id, Ending::Executed, Some(block));
+        // No caller waits for it, so only a stream can need it.
+        self.on_returned(id);
     }
 
     /// Records the ending of a queued command.
     pub(super) fn end(&mut self, id: CommandId, ending: Ending, block: Option<Sequence>) {
         let Some(command) = self.remove(id) else { return };
-        self.queued -= usize::from(command.ending.is_none());
+        let (unconfirmed, endings) = match command.author {
+            None => (&mut self.queued, &mut self.own_endings),
+            Some(_) => (&mut self.foreign, &mut self.foreign_endings),
+        };
+        *unconfirmed -= usize::from(command.ending.is_none());
+        *endings += 1;
+        self.conflicts.remove(&id);
         self.in_flight.remove(&id);
         self.deferred.take_if(|deferred| *deferred == id);
         let bytes = if is_harmless(&ending) { Arc::default() } else { command.bytes };
@@ -171,6 +203,19 @@ impl Commands {
 }
 
 impl Command {
+    const fn new(id: CommandId, author: Option<PublicKey>, bytes: Arc<[u8]>, ending: Option<Ending>) -> Self {
+        Self {
+            id,
+            author,
+            bytes,
+            ending,
+            block: None,
+            is_known: false,
+            hidden_from: None,
+            read_by: Vec::new(),
+        }
+    }
+
     fn is_visible_to(&self, stream: StreamId) -> bool {
         self.hidden_from.is_none_or(|first| stream < first)
     }

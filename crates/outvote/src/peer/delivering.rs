@@ -1,9 +1,10 @@
 //! Decides when a peer sends its stored commands, and how many at once.
 
+use super::inbox::Inbox;
 use super::sending::{Queue, pause_after};
 use super::stalls::Deliveries;
 use super::supervisor::{Running, State, until_running};
-use outvote_client::{Client, Progress};
+use outvote_client::{Client, Progress, SessionKey};
 use outvote_sdk::application::Logic;
 use outvote_sdk::{StateMachine, active_rules};
 use outvote_types::Answer;
@@ -13,7 +14,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 /// How often a peer that cannot send looks at its connections, which costs no traffic.
-const CONNECTIONS_INTERVAL: Duration = Duration::from_millis(100);
+pub(super) const CONNECTIONS_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a command waits for the voters to name their rules.
 const RULES_TIMEOUT: Duration = Duration::from_secs(2);
 /// The pause between two queries for the voters' rules grows while a command waits for an update.
@@ -25,7 +26,8 @@ pub(super) struct OwnRules {
     logic: Logic,
     version: u16,
     /// The code with which a replica rejects a command that it cannot decode.
-    malformed: Option<String>,
+    pub(super) malformed: Option<String>,
+    shares_commands: bool,
 }
 
 impl OwnRules {
@@ -34,13 +36,14 @@ impl OwnRules {
             Answer::Refused { code, .. } => Some(code),
             Answer::Done(_) => None,
         };
-        Self { logic: machine.logic(), version: M::RULES, malformed }
+        Self { logic: machine.logic(), version: M::RULES, malformed, shares_commands: M::SHARES_COMMANDS }
     }
 }
 
 pub(super) struct Courier<'a> {
     pub(super) queue: &'a Queue,
     pub(super) rules: OwnRules,
+    pub(super) key: SessionKey,
     pub(super) state: watch::Sender<State>,
 }
 
@@ -49,7 +52,13 @@ impl Courier<'_> {
     pub(super) async fn run(&self) {
         let Ok(running) = until_running(self.state.subscribe()).await else { return };
         let deliveries = Deliveries::default();
+        let sharing = async {
+            if self.rules.shares_commands {
+                tokio::join!(self.hand_over(&running), Inbox::run(self, &running));
+            }
+        };
         tokio::join!(
+            sharing,
             deliveries.clone().report(self.state.clone()),
             self.date_earlier_commands(&running.client),
             self.deliver(&running, &deliveries),
@@ -100,11 +109,15 @@ impl Courier<'_> {
     /// about their rules.
     async fn send_round(&self, running: &Running, active: &mut Option<Answer>, deliveries: &Deliveries) {
         loop {
-            while !can_confirm(running).await {
+            // The group would reject the commands of a friend whom a voter has yet to add.
+            while !(can_confirm(running).await && self.state.borrow().members.includes_me()) {
                 sleep(CONNECTIONS_INTERVAL).await;
             }
             if !self.is_own(active.as_ref()) {
                 *active = ask_for_rules(&running.client).await;
+            }
+            if self.rules.shares_commands {
+                self.wait_for_turn(running).await;
             }
             // Voters with other rules may be unable to decode a command yet. It then has to keep
             // its place in the queue, so the next one cannot be sent with it.
@@ -124,8 +137,9 @@ impl Courier<'_> {
         }
     }
 
-    fn is_own(&self, active: Option<&Answer>) -> bool {
-        matches!(active, Some(Answer::Done(bytes)) if active_rules::includes(bytes, self.rules.logic, self.rules.version))
+    pub(super) fn is_own(&self, active: Option<&Answer>) -> bool {
+        let Some(Answer::Done(bytes)) = active else { return false };
+        active_rules::includes(bytes, self.rules.logic, self.rules.version)
     }
 
     /// If a command is deferred, waits until it is cancelled, or until the voters' rules differ
@@ -148,16 +162,14 @@ impl Courier<'_> {
     }
 }
 
-async fn ask_for_rules(client: &Client) -> Option<Answer> {
+pub(super) async fn ask_for_rules(client: &Client) -> Option<Answer> {
     Some(timeout(RULES_TIMEOUT, client.read_stale(active_rules::QUERY)).await.ok()?.ok()?.answer)
 }
 
 /// Returns false while this peer reaches too few voters to learn any outcome. Its commands then
 /// stay on the device, where they can be cancelled.
 async fn can_confirm(running: &Running) -> bool {
-    let Ok(quorum) = running.client.committee().committee.quorum() else { return false };
     // A voter always reaches itself, which helps only in a group of one.
-    let least = if running.node.place().is_some() { quorum.n().min(2) } else { 1 };
-    let connections = running.client.connections().await.unwrap_or_default();
-    connections.iter().filter(|connection| connection.up).count() >= quorum.weak().max(least)
+    let least = if running.node.place().is_some() { 2 } else { 1 };
+    running.reaches(|quorum| quorum.weak().max(least).min(quorum.n())).await
 }

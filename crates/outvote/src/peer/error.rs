@@ -48,6 +48,15 @@ pub enum PeerError {
     /// This person would have more than one vote.
     #[error("{} would have two votes; give each person only one", .0.to_hex())]
     TwoVotes(PublicKey),
+    /// This person cannot be removed from the members, because she has a vote.
+    #[error("{} has a vote, and therefore all data; propose to take that vote first", .0.to_hex())]
+    HasVote(PublicKey),
+    /// The state machine lets everybody read, so its group cannot have a list of members.
+    #[error("the state machine is public; leave `PRIVATE` and `IDENTIFIES_CALLERS` at their defaults")]
+    NotPrivate,
+    /// The group has rejected a change of its members, for this reason.
+    #[error("the members were not changed: {0}")]
+    Members(String),
     /// The rules for changing the voters do not allow this.
     #[error(transparent)]
     Change(#[from] ChangeRejection),

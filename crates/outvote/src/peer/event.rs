@@ -12,7 +12,8 @@ use std::fmt::{self, Debug};
 /// Each of this peer's commands is first [`Unconfirmed`](Self::Unconfirmed), unless it ends before
 /// the stream gets to it. It ends as `settled` in [`Data`](Self::Data), as
 /// [`Rejected`](Self::Rejected) or as [`Cancelled`](Self::Cancelled), or rarely as
-/// [`OutcomeUnknown`](Self::OutcomeUnknown). A new stream may repeat these events, so store them by
+/// [`OutcomeUnknown`](Self::OutcomeUnknown). Another member's command always ends as `settled`,
+/// also if it has had no effect. A new stream may repeat these events, so store them by
 /// their IDs.
 pub enum Event<M: StateMachine, K, V> {
     /// Rows have changed, or commands have settled. Store all fields in one transaction.
@@ -20,7 +21,7 @@ pub enum Event<M: StateMachine, K, V> {
         /// Each row's key and current value, which replaces any earlier one. `None` removes the
         /// row.
         rows: Vec<(K, Option<V>)>,
-        /// The executed commands whose effects are now among the rows. Stop showing them as
+        /// The commands whose effects, if any, are now among the rows. Stop showing them as
         /// unconfirmed.
         settled: Vec<CommandId>,
         /// The position from which to continue after a restart.
@@ -32,6 +33,9 @@ pub enum Event<M: StateMachine, K, V> {
     },
     /// A command is stored, but the group has not confirmed it yet. A stream starts with those that
     /// an earlier run has left, oldest first, unless this program cannot decode them.
+    ///
+    /// If the state machine [shares commands](StateMachine::SHARES_COMMANDS), this also shows the
+    /// signed commands of other members while there is no quorum. Your rules have not checked them.
     Unconfirmed {
         /// Identifies the command in later events.
         id: CommandId,
@@ -39,6 +43,15 @@ pub enum Event<M: StateMachine, K, V> {
         author: PublicKey,
         /// The command.
         command: M::Command,
+    },
+    /// Another member has signed a second command under the number of this unconfirmed one, and may
+    /// have shown it to others. The group decides between them. This is no accusation, because an
+    /// old copy of a directory has the same effect.
+    Conflict {
+        /// The ID of the version that this stream has shown.
+        id: CommandId,
+        /// The key that has signed both versions.
+        author: PublicKey,
     },
     /// The voters' program cannot decode this unconfirmed command. It waits until they have
     /// updated, and so do the later ones, unless you [`cancel`](super::Peer::cancel) it.
@@ -73,6 +86,20 @@ pub enum Event<M: StateMachine, K, V> {
     /// Whether this peer can write and read, and who must act if it cannot. A stream reports the
     /// current value, and then each change.
     Health(Health),
+    /// The people who may read and write, including the voters, in the order of their keys. `None`
+    /// means that the group is open to every key. A stream reports the current value, and then each
+    /// change.
+    Members(Option<Vec<PublicKey>>),
+    /// The faults that the group tolerates. A stream reports the current value, and then each
+    /// change.
+    Tolerance {
+        /// The number of voters.
+        voters: usize,
+        /// How many voters may lie without changing the group's history.
+        liars: usize,
+        /// How many voters may be offline without pausing writes. A liar may count as one of them.
+        sleepers: usize,
+    },
     /// A voter has provably lied. A stream reports each liar once, including earlier ones.
     Liar {
         /// The liar's key.
@@ -99,6 +126,9 @@ impl<M: StateMachine, K, V> Event<M, K, V> {
         match self {
             Self::Data { rows, .. } => format!("changed rows: {}", rows.len()),
             Self::Unconfirmed { author, .. } => format!("a change by {} is not confirmed yet", name(author)),
+            Self::Conflict { author, .. } => {
+                format!("there are two versions of a change by {}", name(author))
+            }
             Self::Deferred { .. } => "your changes wait until the voters have updated their app".into(),
             Self::Rejected { error, .. } => format!("your change was not made, because {error}"),
             Self::OutcomeUnknown { .. } => {
@@ -106,6 +136,13 @@ impl<M: StateMachine, K, V> Event<M, K, V> {
             }
             Self::Cancelled { .. } => "your change was cancelled".into(),
             Self::Health(health) => health.describe(name),
+            Self::Members(None) => "anybody with an invitation can read and write".into(),
+            Self::Members(Some(members)) => {
+                format!("the members are {}", members.iter().map(name).collect::<Vec<_>>().join(", "))
+            }
+            Self::Tolerance { voters, liars, sleepers } => {
+                format!("{liars} of {voters} voters may lie, and {sleepers} may be offline")
+            }
             Self::Liar { who, .. } => format!("{} has lied", name(who)),
             Self::VoteLost => {
                 "you have lost your vote, because your app has lied or has lost its voting state".into()
@@ -149,6 +186,9 @@ impl<M: StateMachine, K: Debug, V: Debug> Debug for Event<M, K, V> {
             Self::Unconfirmed { id, author, .. } => {
                 f.debug_struct("Unconfirmed").field("id", id).field("author", author).finish_non_exhaustive()
             }
+            Self::Conflict { id, author } => {
+                f.debug_struct("Conflict").field("id", id).field("author", author).finish()
+            }
             Self::Deferred { id } => f.debug_struct("Deferred").field("id", id).finish(),
             Self::Rejected { id, error, .. } => {
                 f.debug_struct("Rejected").field("id", id).field("error", error).finish_non_exhaustive()
@@ -161,6 +201,13 @@ impl<M: StateMachine, K: Debug, V: Debug> Debug for Event<M, K, V> {
             Self::Liar { who, proof } => {
                 f.debug_struct("Liar").field("who", who).field("proof", proof).finish()
             }
+            Self::Members(members) => f.debug_tuple("Members").field(members).finish(),
+            Self::Tolerance { voters, liars, sleepers } => f
+                .debug_struct("Tolerance")
+                .field("voters", voters)
+                .field("liars", liars)
+                .field("sleepers", sleepers)
+                .finish(),
             Self::VoteLost => f.write_str("VoteLost"),
             Self::Proposal(proposal) => f.debug_tuple("Proposal").field(proposal).finish(),
             Self::Failed(error) => f.debug_tuple("Failed").field(error).finish(),

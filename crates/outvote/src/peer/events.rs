@@ -1,6 +1,7 @@
 //! The one stream that carries a peer's data and everything else that its user must know.
 
 use super::commands::{Command, SharedCommands, StreamId};
+use super::members::Members;
 use super::queued::error_of;
 use super::reading::Reader;
 use super::supervisor::State;
@@ -8,9 +9,10 @@ use super::{CommandId, Event, Peer, PeerError, Proposal};
 use crate::Health;
 use outvote_client::Ending;
 use outvote_sdk::codec::Codec;
+use outvote_sdk::member_list::MemberList;
 use outvote_sdk::table::Changes;
 use outvote_sdk::{Cursor, StateMachine};
-use outvote_types::PublicKey;
+use outvote_types::{PublicKey, Quorum};
 use std::collections::BTreeSet;
 use std::convert::identity;
 use std::fmt;
@@ -105,12 +107,13 @@ impl<M: StateMachine<Command: Send, Query: Send, Response: Send, Error: Send>> P
             events: events.clone(),
             obstacle,
             commands: commands.clone(),
+            me,
         };
         self.inner.runtime.spawn(async move {
             let error = tokio::select! {
                 () = events.closed() => return,
                 error = reader.run(from, state.clone()) => error,
-                error = report(state, obstacles, &events) => error,
+                error = report(state, obstacles, me, &events) => error,
                 () = report_commands(&reader.commands, stream, me, &events) => return,
             };
             if !matches!(error, PeerError::Stopped) {
@@ -131,6 +134,7 @@ async fn report_commands<M: StateMachine, K, V>(
     let mut changes = commands.subscribe();
     let mut revision = 0;
     let mut deferred = None;
+    let mut conflicts = BTreeSet::new();
     // The event is chosen only once there is room for it. Otherwise, the reader could report a
     // command as settled before this function reports it as unconfirmed.
     while let Ok(room) = events.reserve().await {
@@ -143,10 +147,16 @@ async fn report_commands<M: StateMachine, K, V>(
                 revision = next;
                 event = event_of(command, me);
             }
-            event.or_else(|| {
-                let earlier = std::mem::replace(&mut deferred, commands.deferred);
-                deferred.filter(|id| Some(*id) != earlier).map(|id| Event::Deferred { id })
-            })
+            event
+                .or_else(|| {
+                    let earlier = std::mem::replace(&mut deferred, commands.deferred);
+                    deferred.filter(|id| Some(*id) != earlier).map(|id| Event::Deferred { id })
+                })
+                .or_else(|| {
+                    conflicts.retain(|id| commands.conflicts.contains_key(id));
+                    let (id, author) = commands.conflicts.iter().find(|(id, _)| conflicts.insert(**id))?;
+                    Some(Event::Conflict { id: *id, author: *author })
+                })
         };
         if let Some(event) = event {
             room.send(event);
@@ -158,11 +168,11 @@ async fn report_commands<M: StateMachine, K, V>(
 }
 
 /// Returns the event for a command's current stage. The reader reports the executed ones.
-fn event_of<M: StateMachine, K, V>(stored: &Command, author: PublicKey) -> Option<Event<M, K, V>> {
+fn event_of<M: StateMachine, K, V>(stored: &Command, me: PublicKey) -> Option<Event<M, K, V>> {
     let id = stored.id;
     let command = || Codec::from_bytes(&stored.bytes).ok();
     match &stored.ending {
-        None => Some(Event::Unconfirmed { id, author, command: command()? }),
+        None => Some(Event::Unconfirmed { id, author: stored.author.unwrap_or(me), command: command()? }),
         Some(Ending::Executed) => None,
         Some(Ending::Cancelled) => Some(Event::Cancelled { id }),
         Some(Ending::Unknown) => Some(Event::OutcomeUnknown { id, command: command() }),
@@ -174,9 +184,10 @@ fn event_of<M: StateMachine, K, V>(stored: &Command, author: PublicKey) -> Optio
 async fn report<M: StateMachine, K, V>(
     mut state: watch::Receiver<State>,
     mut obstacle: watch::Receiver<Option<Health>>,
+    me: PublicKey,
     events: &mpsc::Sender<Event<M, K, V>>,
 ) -> PeerError {
-    let mut reported = Reported::default();
+    let mut reported = Reported { me, ..Reported::default() };
     loop {
         let reading = obstacle.borrow_and_update().clone();
         let news = reported.news(&state.borrow_and_update(), reading);
@@ -200,7 +211,10 @@ async fn report<M: StateMachine, K, V>(
 /// The parts of the state that one stream has delivered.
 #[derive(Default)]
 struct Reported {
+    me: PublicKey,
     health: Option<Health>,
+    members: Option<MemberList>,
+    quorum: Option<Quorum>,
     liars: BTreeSet<PublicKey>,
     has_lost_vote: bool,
     proposals: Vec<Proposal>,
@@ -218,7 +232,10 @@ impl Reported {
         let mut news = Vec::new();
         // The group's obstacle explains a missing response better than the reader can.
         let writing = state.is_sending_stalled.then_some(Health::NoResponse);
+        // A voter is missing from the list only until she has added herself.
+        let is_outsider = state.members == Members::Hidden && !state.voters.contains(&self.me);
         let health = match (&state.health, reading.or(writing)) {
+            _ if is_outsider => Some(Health::NotAMember),
             (Some(Health::Writable), Some(obstacle)) | (_, Some(obstacle @ Health::NeedsUpdate { .. })) => {
                 Some(obstacle)
             }
@@ -227,6 +244,10 @@ impl Reported {
         if health.is_some() && health != self.health {
             news.extend(health.clone().map(Event::Health));
             self.health = health;
+        }
+        news.extend(self.members_event(state));
+        if let Some(quorum) = state.quorum.filter(|quorum| self.quorum.replace(*quorum) != Some(*quorum)) {
+            news.push(Event::Tolerance { voters: quorum.n(), liars: quorum.f(), sleepers: quorum.away() });
         }
         for (who, proof) in state.liars.iter().filter(|(who, _)| self.liars.insert(**who)) {
             news.push(Event::Liar { who: *who, proof: proof.clone() });
@@ -239,5 +260,17 @@ impl Reported {
             state.proposals.iter().filter(|one| !earlier.contains(one)).cloned().map(Event::Proposal),
         );
         Ok(news)
+    }
+
+    fn members_event<M: StateMachine, K, V>(&mut self, state: &State) -> Option<Event<M, K, V>> {
+        let Members::Known(list) = &state.members else { return None };
+        let members = match list {
+            MemberList::Only(keys) => {
+                Some(Vec::from_iter(keys.iter().chain(&state.voters).copied().collect::<BTreeSet<_>>()))
+            }
+            MemberList::Unset | MemberList::Open => None,
+        };
+        let list = members.clone().map_or(MemberList::Open, MemberList::Only);
+        (self.members.replace(list) != self.members).then_some(Event::Members(members))
     }
 }

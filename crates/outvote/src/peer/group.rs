@@ -10,8 +10,9 @@ use crate::setup::{self, NewCluster};
 use crate::testing::Lie;
 use outvote_node::status::ChangeStatus;
 use outvote_node::{MembershipChangeRequest, NodeHandle};
-use outvote_sdk::StateMachine;
+use outvote_sdk::{StateMachine, member_list};
 use outvote_types::{Digest, Mode, PublicKey, Quorum, QuorumError, ReplicaId};
+use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError};
 
 /// A change of the voters that waits for approvals.
@@ -44,13 +45,16 @@ impl Proposal {
 }
 
 impl<M: StateMachine> Peer<M> {
-    /// Founds a group whose voters are the owners of at least four cards, and joins it. Include
-    /// your own card if you want a vote. Everybody else passes the result to [`join`](Self::join).
+    /// Founds a group whose voters are the owners of the cards, and joins it. Include your own card
+    /// if you want a vote. Everybody else passes the result to [`join`](Self::join).
+    ///
+    /// The group tolerates a liar if it has at least four voters, or as soon as it gets a fourth.
+    /// Its only members are the voters, until one of them [adds](Self::add) a friend.
     ///
     /// # Errors
-    /// Fails if there are too few cards or two of one person, or if this peer already has a group.
+    /// Fails if there is no card or two of one person, or if this peer already has a group.
     pub async fn found(&self, cards: &[Card]) -> Result<Invitation, PeerError> {
-        self.found_as(GroupKind::Byzantine, cards).await
+        self.found_as(GroupKind::for_voters(cards.len()), cards).await
     }
 
     /// Like [`found`](Self::found), for a group of another kind.
@@ -64,6 +68,7 @@ impl<M: StateMachine> Peer<M> {
         let identities: Vec<_> = cards.iter().map(|card| card.0.clone()).collect();
         let mut cluster = NewCluster::new(&identities).mode(kind.mode());
         cluster.is_demo = kind == GroupKind::Demo;
+        cluster.starts_closed = member_list::is_supported::<M>();
         let invitation: Invitation = cluster.found_with(&self.inner.initial_state)?.parse()?;
         self.join_as(kind, &invitation, invitation.voters()).await?;
         Ok(invitation)
@@ -78,14 +83,20 @@ impl<M: StateMachine> Peer<M> {
     /// groups.
     ///
     /// # Errors
-    /// Fails if the group has other voters or is of another kind, or if this peer has another
-    /// group.
+    /// Fails if the group has other voters, if it tolerates no liar although you expect at least
+    /// four voters, or if this peer has another group.
     pub async fn join(
         &self,
         invitation: &Invitation,
         voters: impl IntoIterator<Item = PublicKey>,
     ) -> Result<(), PeerError> {
-        self.join_as(GroupKind::Byzantine, invitation, voters).await
+        let mut expected: BTreeSet<_> = voters.into_iter().collect();
+        expected.extend(invitation.voters().into_iter().find(|voter| *voter == self.key()));
+        let kind = match invitation.file.committee.mode {
+            Mode::Byzantine => GroupKind::Byzantine,
+            Mode::Federated => GroupKind::for_voters(expected.len()),
+        };
+        self.join_as(kind, invitation, expected).await
     }
 
     /// Like [`join`](Self::join), for a group of another kind.
@@ -127,12 +138,30 @@ impl<M: StateMachine> Peer<M> {
     ///
     /// The other voters get an [`Event::Proposal`](super::Event::Proposal). The change takes effect
     /// once a quorum has approved it, and the new voters, who must have joined, have copied the
-    /// state.
+    /// state. A change that brings a fourth voter also makes the group tolerate a liar.
     ///
     /// # Errors
     /// Fails if this peer has no vote, if a card lacks its owner's signature, if too few voters
     /// would remain, or if too many would change.
     pub fn propose(&self, leave: &[PublicKey], join: &[Card]) -> Result<(), PeerError> {
+        self.propose_change(None, leave, join)
+    }
+
+    /// Like [`propose`](Self::propose), but the group then has this mode. Use it to shrink a group
+    /// below four voters, to keep a growing one crash-tolerant, or to change only the mode.
+    ///
+    /// # Errors
+    /// Fails like `propose`.
+    pub fn propose_as(&self, mode: Mode, leave: &[PublicKey], join: &[Card]) -> Result<(), PeerError> {
+        self.propose_change(Some(mode), leave, join)
+    }
+
+    fn propose_change(
+        &self,
+        mode: Option<Mode>,
+        leave: &[PublicKey],
+        join: &[Card],
+    ) -> Result<(), PeerError> {
         let node = self.replica()?;
         let voters = self.inner.people.voters(node.committee());
         let joining: Vec<_> = join.iter().map(Card::key).collect();
@@ -147,9 +176,12 @@ impl<M: StateMachine> Peer<M> {
         }
         let places = (0..).map(ReplicaId).zip(&voters);
         let leaving = places.filter(|(_, voter)| leave.contains(voter) || joining.contains(voter));
+        let leave: Vec<_> = leaving.map(|(id, _)| id).collect();
+        let before = GroupKind::for_voters(voters.len());
+        let after = GroupKind::for_voters(voters.len() - leave.len() + join.len());
         let request = MembershipChangeRequest {
-            mode: None,
-            leave: leaving.map(|(id, _)| id).collect(),
+            mode: mode.or((before != after && after == GroupKind::Byzantine).then_some(Mode::Byzantine)),
+            leave,
             come: join.iter().map(|card| card.0.learner()).collect(),
         };
         Ok(node.propose_change(request).map(drop)?)

@@ -7,7 +7,7 @@ use super::preparation::{blocking, has_joined, prepare};
 use super::sending::{Job, Reply, Work, outbox};
 use super::supervisor::{Phase, Running, State, Supervisor, until_running};
 use super::transports::{ByPerson, NoNetwork};
-use super::{Card, CommandId, GroupKind, PeerError, Queued};
+use super::{Card, CommandId, PeerError, Queued};
 use crate::Health;
 use outvote_client::{ClientError, Connector, OutboxError, SessionKey};
 use outvote_crypto::KeyPair;
@@ -22,11 +22,15 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::timeout;
 
 /// The commands that may wait to be stored. Further callers of `send` wait for their turn.
 const JOBS_MAX: usize = 64;
+/// How long a voter's query waits until the group is known to list her.
+const ENROLMENT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// One user's part in a group that shares the state machine `M`. [The module](super) has an
 /// example.
@@ -95,8 +99,13 @@ impl<M: StateMachine> Peer<M> {
             watch::channel(State { health: Some(Health::NotJoined), ..State::default() });
         let (jobs, waiting) = mpsc::channel(JOBS_MAX);
         let commands = SharedCommands::default();
-        let work =
-            Work { outbox: outbox(&dir, Arc::clone(&key)), commands: commands.clone(), jobs: waiting, rules };
+        let work = Work {
+            outbox: outbox(&dir, Arc::clone(&key)),
+            commands: commands.clone(),
+            jobs: waiting,
+            rules,
+            key: Arc::clone(&key),
+        };
         let supervisor = Supervisor {
             dir: dir.clone(),
             key: Arc::clone(&key),
@@ -104,6 +113,7 @@ impl<M: StateMachine> Peer<M> {
             people: people.clone(),
             phase: phase.subscribe(),
             state: publisher,
+            shares_commands: M::SHARES_COMMANDS,
         };
         let runtime = Handle::current();
         runtime.spawn(supervisor.run(Box::new(application), work));
@@ -141,7 +151,7 @@ impl<M: StateMachine> Peer<M> {
     ) -> Result<Self, PeerError> {
         let peer = Self::open(directory, machine, key, NoNetwork).await?;
         if peer.running().is_err() {
-            peer.found_as(GroupKind::CrashTolerant, &[peer.card()]).await?;
+            peer.found(&[peer.card()]).await?;
         }
         Ok(peer)
     }
@@ -239,6 +249,12 @@ impl<M: StateMachine> Peer<M> {
             }
             _ => ClientError::Closed,
         })?;
+        // The voters would refuse a voter who has yet to add herself to the members.
+        if self.replica().is_ok_and(|replica| replica.place().is_some()) {
+            let mut state = self.inner.state.clone();
+            let is_ready = state.wait_for(|state| state.members.includes_me() || state.end.is_some());
+            timeout(ENROLMENT_TIMEOUT, is_ready).await.map(drop).map_err(|_| ClientError::Deadline)?;
+        }
         client.typed::<M>().query_latest(query).await
     }
 

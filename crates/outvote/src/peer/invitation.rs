@@ -4,7 +4,7 @@ use super::{Card, PeerError, card};
 use crate::setup::{Refusal, SetupError};
 use outvote_crypto::CommitteeChain;
 use outvote_session::CommitteeFile;
-use outvote_types::{Mode, PublicKey};
+use outvote_types::{Mode, PublicKey, Quorum, QuorumError};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -22,6 +22,14 @@ pub enum GroupKind {
 }
 
 impl GroupKind {
+    /// Returns the most tolerant kind that this many voters allow.
+    pub(super) const fn for_voters(count: usize) -> Self {
+        match Quorum::of(Mode::Byzantine, count) {
+            Err(QuorumError::TooFew(_)) => Self::CrashTolerant,
+            _ => Self::Byzantine,
+        }
+    }
+
     pub(super) const fn mode(self) -> Mode {
         match self {
             Self::Byzantine | Self::Demo => Mode::Byzantine,

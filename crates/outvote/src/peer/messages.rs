@@ -63,6 +63,8 @@ where
     K: Key + Serialize + DeserializeOwned + 'static,
     V: Serialize + DeserializeOwned + 'static,
 {
+    const SHARES_COMMANDS: bool = true;
+
     type Command = Write<K, V>;
     type Output = ();
     type Query = Cursor;

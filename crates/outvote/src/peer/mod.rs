@@ -41,17 +41,23 @@
 //! In the repository, `docs/existing-app.md` adds a `Peer` to a messenger, and
 //! `docs/reference/peer.md` covers changes of the voters, lost disks and updates.
 
+mod calls;
 mod card;
+mod carrying;
 mod commands;
 mod delivering;
 mod error;
 mod event;
 mod events;
 mod group;
+mod hand_over;
 mod handle;
+mod inbox;
 mod invitation;
 mod liars;
+mod members;
 mod messages;
+mod own_replica;
 mod own_rows;
 mod people;
 mod preparation;

@@ -10,8 +10,8 @@ use std::marker::PhantomData;
 
 /// A ready-made state machine with one [tracked](Table::tracked) table, in which each user writes,
 /// edits and deletes her own rows, and everybody reads all rows. It suits settings and profiles.
-/// For a conversation, use [`Messages`](super::Messages), in which an author cannot rewrite the past
-/// unnoticed.
+/// For a conversation, use [`Messages`](super::Messages), in which an author cannot rewrite the
+/// past unnoticed.
 ///
 /// A row's key is the `K` that its author has chosen, together with the author's verified key. The
 /// logic's name follows from the table's name and types. If you append a variant to an enum in `V`,
@@ -27,8 +27,8 @@ pub struct OwnRows<K, V> {
     types: PhantomData<fn() -> (K, V)>,
 }
 
-/// The command of [`OwnRows`] and [`Messages`](super::Messages). It is an enum so that your own rules
-/// can append variants.
+/// The command of [`OwnRows`] and [`Messages`](super::Messages). It is an enum so that your own
+/// rules can append variants.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Write<K, V> {
     /// Stores each value under its key and the sender's. `None` deletes it.
@@ -52,6 +52,8 @@ where
     K: Key + Serialize + DeserializeOwned + 'static,
     V: Serialize + DeserializeOwned + 'static,
 {
+    const SHARES_COMMANDS: bool = true;
+
     type Command = Write<K, V>;
     type Output = ();
     type Query = Cursor;

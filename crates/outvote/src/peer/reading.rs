@@ -6,9 +6,10 @@ use super::{CommandId, Event, PeerError};
 use crate::Health;
 use outvote_client::{ClientError, WatchError};
 use outvote_sdk::client::TypedWatch;
+use outvote_sdk::member_list::NOT_A_MEMBER;
 use outvote_sdk::table::Changes;
 use outvote_sdk::{CallError, ClientExt as _, Cursor, StateMachine, TypedClient};
-use outvote_types::{Digest, Sequence};
+use outvote_types::{Digest, PublicKey, Sequence};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::time::Duration;
@@ -17,6 +18,8 @@ use tokio::time::{sleep, timeout};
 
 /// The pause before this program asks again for a response that it could not read.
 const UPDATE_PAUSE: Duration = Duration::from_secs(2);
+/// The shortest pause after the group has refused this peer.
+const MEMBERSHIP_PAUSE: Duration = Duration::from_millis(100);
 /// The pause before the reader asks again for a state that has this peer's executed commands.
 const SETTLING_PAUSE: Duration = Duration::from_millis(50);
 /// How long rows are held back for the outcomes of commands that may be among them.
@@ -33,6 +36,7 @@ pub(super) struct Reader<M: StateMachine, K, V> {
     /// The reason why the last query has failed.
     pub(super) obstacle: watch::Sender<Option<Health>>,
     pub(super) commands: SharedCommands,
+    pub(super) me: PublicKey,
 }
 
 /// The progress of one stream.
@@ -69,14 +73,19 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
 
     /// A backlog needs only `f + 1` voters, and a stale page is harmless, because it ends earlier.
     /// Waiting for a change needs a quorum, but so does making one.
-    async fn follow(&self, from: Cursor, state: watch::Receiver<State>) -> Result<Infallible, PeerError> {
-        let running = until_running(state).await?;
+    async fn follow(&self, from: Cursor, mut state: watch::Receiver<State>) -> Result<Infallible, PeerError> {
+        let running = until_running(state.clone()).await?;
         let (cursor, is_outdated) = resolve(from, M::QUERY_VERSION, &running)?;
         let overdue = BTreeSet::new();
         let mut position = Position { cursor, rows: Vec::new(), pages: 0, is_outdated, settled: 0, overdue };
         let client = running.client.typed::<M>();
         let mut watch: Option<TypedWatch<M>> = None;
+        let mut own_cursor = cursor;
+        let mut may_be_alone = true;
         loop {
+            if std::mem::take(&mut may_be_alone) && !position.is_outdated {
+                self.read_if_alone(&running, position.cursor, &mut own_cursor).await?;
+            }
             let (page, block) = match self.next_page(&client, watch.as_mut(), &mut position).await? {
                 Ok(page) => page,
                 Err(obstacle) => {
@@ -84,12 +93,9 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
                     if position.pages > 0 {
                         self.deliver(&mut position, None).await?;
                     }
-                    let needs_update = obstacle != Health::NoResponse;
-                    self.obstacle.send_replace(Some(obstacle));
                     watch = None;
-                    if needs_update {
-                        sleep(UPDATE_PAUSE).await;
-                    }
+                    may_be_alone = obstacle == Health::NoResponse;
+                    self.wait_out(obstacle, &mut state).await;
                     continue;
                 }
             };
@@ -113,6 +119,23 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
             } else if position.pages >= JOINED_PAGES_MAX {
                 // A busy group may never have an empty page.
                 self.deliver(&mut position, block.filter(|_| !is_full)).await?;
+            }
+        }
+    }
+
+    /// Reports an obstacle, and waits until another attempt may succeed.
+    async fn wait_out(&self, obstacle: Health, state: &mut watch::Receiver<State>) {
+        match obstacle {
+            // The peer's own state reports this one, but may learn of it a moment later.
+            Health::NotAMember => {
+                self.obstacle.send_replace(None);
+                sleep(MEMBERSHIP_PAUSE).await;
+                drop(state.wait_for(|state| state.members.includes_me()).await);
+            }
+            Health::NoResponse => drop(self.obstacle.send_replace(Some(obstacle))),
+            _ => {
+                self.obstacle.send_replace(Some(obstacle));
+                sleep(UPDATE_PAUSE).await;
             }
         }
     }
@@ -151,6 +174,7 @@ impl<M: StateMachine, K, V> Reader<M, K, V> {
                 // A watch reports this only once, and then asks once a second.
                 Err(CallError::Watch(WatchError::ReplicasFull)) => continue,
                 Err(CallError::Client(ClientError::Deadline)) => Ok(Err(Health::NoResponse)),
+                Err(CallError::Rejected(why)) if why.code == NOT_A_MEMBER => Ok(Err(Health::NotAMember)),
                 Err(error) => ensure_other_version(error)
                     .map(|()| Err(Health::NeedsUpdate { who: Vec::new(), needed: 0 })),
             };

@@ -3,7 +3,7 @@
 use super::preparation::{blocking, has_joined};
 use super::{Peer, PeerError};
 use crate::setup::steps::back_up_with;
-use crate::setup::{Refusal, Restore, SetupError};
+use crate::setup::{Refusal, Restore, SetupError, succeed_alone};
 use outvote_directory::ReplicaFile;
 use outvote_ledger::Application;
 use outvote_node::backup::Options;
@@ -39,7 +39,8 @@ impl<M: StateMachine> Peer<M> {
     ///
     /// # Errors
     /// Fails if the directory still has its data or belongs to another replica, if the backup is
-    /// damaged, or if the group has no other voter.
+    /// damaged, or if the group has no other voter, which needs
+    /// [`restore_alone`](Self::restore_alone).
     pub async fn restore(
         directory: impl Into<PathBuf>,
         machine: M,
@@ -51,6 +52,31 @@ impl<M: StateMachine> Peer<M> {
             let restore = backup.into_iter().fold(Restore::new(&dir), Restore::backup);
             let run = || Ok(restore.run(machine.into_application()).map(drop)?);
             if is_unjoined { replace_unjoined(&dir, run) } else { run() }
+        })
+        .await
+    }
+
+    /// Brings back a group's only voter from her backup, into a new or empty directory. Call
+    /// [`open`](Self::open) or [`open_alone`](Self::open_alone) afterwards.
+    ///
+    /// The writes since the backup are lost, so the group continues under a new ID, and the events
+    /// replace all rows. Other members must [`join`](Self::join) it again, in new directories. Do
+    /// not call this if the group has got further voters since the backup, because it would then
+    /// split.
+    ///
+    /// # Errors
+    /// Fails if the directory has other data, if the backup is damaged, or if it is the backup of a
+    /// group with several voters.
+    pub async fn restore_alone(
+        directory: impl Into<PathBuf>,
+        machine: M,
+        backup: impl Into<PathBuf>,
+    ) -> Result<(), PeerError> {
+        let dir = NodeDir::new(directory);
+        let backup = backup.into();
+        blocking(move || {
+            let run = || Ok(succeed_alone(&dir, &backup, Box::new(machine.into_application()))?);
+            if dir.link_key().exists() && !has_joined(&dir) { replace_unjoined(&dir, run) } else { run() }
         })
         .await
     }

@@ -38,6 +38,7 @@ pub(super) struct Work {
     pub(super) commands: SharedCommands,
     pub(super) jobs: mpsc::Receiver<Job>,
     pub(super) rules: OwnRules,
+    pub(super) key: SessionKey,
 }
 
 /// The running thread.
@@ -69,13 +70,13 @@ impl Sender {
 }
 
 async fn serve(work: Work, state: watch::Sender<State>, stopping: oneshot::Receiver<()>) {
-    let Work { outbox, commands, jobs, rules } = work;
+    let Work { outbox, commands, jobs, rules, key } = work;
     let queue = Queue { outbox, commands, is_loaded: Cell::new(false), callers: RefCell::default() };
     let background = async {
         while let Err(error) = queue.load() {
             pause_after(&error).await;
         }
-        let courier = Courier { queue: &queue, rules, state };
+        let courier = Courier { queue: &queue, rules, key, state };
         tokio::join!(courier.run(), queue.keep_forgetting());
     };
     tokio::select! {
@@ -161,7 +162,7 @@ impl Queue {
     pub(super) fn on_progress(&self, progress: Progress) {
         match progress {
             Progress::Sending(ids) => self.commands.send_modify(|commands| {
-                commands.in_flight = ids.into_iter().map(CommandId).collect();
+                commands.in_flight.extend(ids.into_iter().map(CommandId));
             }),
             Progress::Deferred(id) => self.commands.send_modify(|commands| {
                 commands.in_flight.remove(&CommandId(id));

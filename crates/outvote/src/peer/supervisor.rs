@@ -1,17 +1,18 @@
 //! The task that owns a peer's replica, and publishes everything that its handles and events need.
 
 use super::group::proposals;
+use super::members::{self, Members};
 use super::people::People;
 use super::preparation::blocking;
 use super::sending::{Sender, Work};
-use super::{PeerError, Proposal, liars};
+use super::{PeerError, Proposal, carrying, liars};
 use crate::Health;
 use crate::single::start_checked;
 use outvote_client::{Client, Connector, SessionKey};
 use outvote_ledger::Application;
 use outvote_node::status::Standing;
 use outvote_node::{Node, NodeDir, NodeError, NodeHandle, RunningNode, Settings};
-use outvote_types::{Evidence, PublicKey};
+use outvote_types::{Evidence, PublicKey, Quorum, ReplicaId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,12 +36,30 @@ pub(super) struct Running {
     pub(super) client: Client,
 }
 
+impl Running {
+    /// Returns the voters to which this peer is connected, including itself.
+    pub(super) async fn reachable(&self) -> Vec<ReplicaId> {
+        let connections = self.client.connections().await.unwrap_or_default();
+        connections.iter().filter(|connection| connection.up).map(|connection| connection.replica).collect()
+    }
+
+    /// Returns true if this peer is connected to the `needed` number of voters, including itself.
+    pub(super) async fn reaches(&self, needed: impl FnOnce(Quorum) -> usize) -> bool {
+        let reachable = self.reachable().await.len();
+        self.client.committee().committee.quorum().is_ok_and(|quorum| reachable >= needed(quorum))
+    }
+}
+
 #[derive(Default)]
 pub(super) struct State {
     pub(super) running: Option<Running>,
     pub(super) health: Option<Health>,
     /// True while a stored command is overdue, whatever the voters report.
     pub(super) is_sending_stalled: bool,
+    pub(super) members: Members,
+    /// The people who have a vote, and the sizes of their committee.
+    pub(super) voters: Vec<PublicKey>,
+    pub(super) quorum: Option<Quorum>,
     /// One proof against each person who has lied.
     pub(super) liars: BTreeMap<PublicKey, Evidence>,
     /// True while this peer is a member whose key may not vote (D17, D18).
@@ -73,6 +92,7 @@ pub(super) struct Supervisor {
     pub(super) people: People,
     pub(super) phase: watch::Receiver<Phase>,
     pub(super) state: watch::Sender<State>,
+    pub(super) shares_commands: bool,
 }
 
 impl Supervisor {
@@ -147,6 +167,9 @@ impl Supervisor {
         tokio::join!(
             self.follow_health(&running.client),
             self.follow_replica(&running.node),
+            members::follow(&running.client, &self.state),
+            members::enrol(&running, &self.dir, self.key.public_key(), &self.state),
+            carrying::run(&running.node, self.state.subscribe(), self.shares_commands),
             liars::ask_voters(&running, &self.people, &self.state),
         );
         Ok(())
@@ -174,7 +197,11 @@ impl Supervisor {
                 let (committee, changes, ..) = &current;
                 self.people.on_committee(committee);
                 self.people.on_proposals(changes);
-                self.state.send_modify(|state| state.proposals = proposals(node, &self.people));
+                self.state.send_modify(|state| {
+                    state.proposals = proposals(node, &self.people);
+                    state.voters = self.people.voters(committee);
+                    state.quorum = committee.committee.quorum().ok();
+                });
                 liars::record(&node.status(), node, &self.people, &self.state);
                 known = Some(current);
             }

@@ -11,8 +11,8 @@ use tokio::sync::{Mutex, mpsc};
 /// Makes a [`Transport`] from a function and a channel.
 ///
 /// `open` opens a new stream to the friend with that Ed25519 key. `incoming` delivers the streams
-/// that friends have opened, each with its friend's key. Let only friends in, because anybody with
-/// a stream can send commands and queries.
+/// that friends have opened, each with its friend's key. Let only friends in. The group refuses
+/// the commands and queries of others, but those still cost its voters some work.
 pub fn transport<S, E, F>(
     open: impl Fn([u8; 32]) -> F + Send + Sync + 'static,
     incoming: mpsc::Receiver<([u8; 32], S)>,

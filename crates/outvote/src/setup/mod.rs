@@ -39,6 +39,7 @@ mod new_replica;
 mod restoration;
 mod restore;
 mod restore_source;
+mod succession;
 
 pub use backup::{BackupSummary, back_up};
 pub use error::{Refusal, SetupError};
@@ -48,3 +49,4 @@ pub use joining::{invitation, join};
 pub use new_cluster::NewCluster;
 pub use new_replica::NewReplica;
 pub use restore::Restore;
+pub(crate) use succession::succeed_alone;

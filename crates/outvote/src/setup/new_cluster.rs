@@ -4,6 +4,7 @@ use super::{PublicIdentity, Refusal, SetupError};
 use crate::cluster::salt;
 use crate::peer::Invitation;
 use outvote_ledger::{Application, InitialState};
+use outvote_sdk::member_list::closed_salt;
 use outvote_session::{CommitteeFile, MemberEntry};
 use outvote_types::{Mode, Parameters, salt_with_rules_version};
 
@@ -16,6 +17,8 @@ pub struct NewCluster {
     parameters: Parameters,
     /// Whether the replicas can be made to lie.
     pub(crate) is_demo: bool,
+    /// Whether the cluster starts with an empty list of the keys that may read and write.
+    pub(crate) starts_closed: bool,
 }
 
 impl NewCluster {
@@ -27,6 +30,7 @@ impl NewCluster {
             mode: Mode::Byzantine,
             parameters: Parameters::default(),
             is_demo: false,
+            starts_closed: false,
         }
     }
 
@@ -57,10 +61,11 @@ impl NewCluster {
     /// See [`NewCluster::found`].
     #[doc(hidden)]
     pub fn found_with(self, state: &InitialState) -> Result<String, SetupError> {
-        let Self { members, mode, parameters, is_demo } = self;
+        let Self { members, mode, parameters, is_demo, starts_closed } = self;
         // G1: every member must be able to run the first block.
         let rules = members.iter().map(|one| one.rules).min().unwrap_or(1);
         let salt = state.mark_salt(salt_with_rules_version(salt()?, rules));
+        let salt = if starts_closed { closed_salt(salt) } else { salt };
         let entry =
             |one: &PublicIdentity| MemberEntry { member: one.member(), address: one.learner.address.clone() };
         let file =

@@ -88,7 +88,7 @@ impl Restore {
 
 /// A rejoining replica needs only the backup's keys and settings. It fetches anything else that is
 /// damaged from its peers.
-fn open(path: &Path, target: &NodeDir) -> Result<OpenedBackup, SetupError> {
+pub(super) fn open(path: &Path, target: &NodeDir) -> Result<OpenedBackup, SetupError> {
     let mut backup = Backup::salvage(path).map_err(SetupError::of_backup)?;
     Staging::begin(target.root()).and_then(|staging| backup.stage(staging)).map_err(SetupError::of_backup)?;
     if let Some(first) = backup.damage().first() {

@@ -28,6 +28,8 @@
 //! }
 //! ```
 
+#[doc(inline)]
+pub use crate::unconfirmed::to_each_peer;
 pub use outvote_node::extension::{
     ClientCall, Connection, SendError, broadcast, is_reachable, receive, receive_broadcasts,
     receive_client_calls,

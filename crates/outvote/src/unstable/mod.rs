@@ -6,6 +6,7 @@
 //! | [`files`] | Files in the replica directory |
 //! | [`status`] | A part of the status, and notes in `doctor` |
 //! | [`messages`] | Messages between replicas, outside consensus |
+//! | [`unconfirmed`] | Signed requests that wait on the replicas while there is no quorum |
 //! | [`local`] | Unconfirmed reads of one replica's state |
 //! | [`attestations`] | Facts that a replica signs about itself |
 //! | [`upgrades`] | Work that follows the activation of newer rules |
@@ -23,6 +24,7 @@ pub mod local;
 pub mod messages;
 pub mod settings;
 pub mod status;
+pub mod unconfirmed;
 pub mod upgrades;
 
 #[doc(inline)]

@@ -13,8 +13,7 @@ pub use cursor::Cursor;
 pub use error::CallError;
 pub use execute::{PendingCommand, TypedExecution};
 pub use proof::ProvenResponse;
-pub(crate) use results::decode_response;
-pub use results::{decode_output, encode_checked};
+pub use results::{decode_output, decode_response, encode_checked};
 pub use subscription::{Event, Subscription, SubscriptionError};
 pub use watch::TypedWatch;
 

@@ -26,7 +26,9 @@ pub fn decode_output<M: StateMachine>(answer: &Answer) -> Result<M::Output, Call
     output.ok_or_else(|| CallError::Decode(CodecError::invalid("the result is a query's response")))
 }
 
-pub(crate) fn decode_response<M: StateMachine>(answer: &Answer) -> Result<M::Response, CallError<M>> {
+/// Returns the response or the error in a query's result.
+#[doc(hidden)]
+pub fn decode_response<M: StateMachine>(answer: &Answer) -> Result<M::Response, CallError<M>> {
     M::decode_response(success(answer)?).map_err(CallError::Decode)
 }
 

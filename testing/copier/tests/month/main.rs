@@ -83,6 +83,7 @@ impl Month {
         };
         (1..4).for_each(|friend| month.invite(friend, 0));
         month.chat(&[4]);
+        month.friends[1].ask("add 4");
         month.invite(4, 1);
         month
     }
@@ -147,6 +148,10 @@ impl Month {
         for friend in &self.friends {
             friend.until("up to date", |friend| friend.messages() == self.confirmed);
             friend.until("writable", |friend| friend.health() == "writable");
+            friend.until("rid of its grey rows", |friend| {
+                !friend.facts().keys().any(|name| name.starts_with("grey"))
+            });
+            assert_eq!(friend.facts().get("failure"), None);
             let accused = friend.facts().into_keys().filter(|name| name.starts_with("liar"));
             assert!(accused.collect::<BTreeSet<_>>().is_subset(&self.liars), "{:?}", friend.facts());
         }

@@ -91,7 +91,16 @@ impl<'a> Delivery<'a> {
         client: &Client,
         own: Option<EntryId>,
     ) -> Result<Self, OutboxError> {
-        let nonce_status = outbox.nonce_status(client).await?;
+        Self::with(outbox, client, outbox.nonce_status(client).await?, own).await
+    }
+
+    /// Like `begin`, for a caller that knows which nonces are used.
+    pub(super) async fn with(
+        outbox: &'a Outbox,
+        client: &Client,
+        nonce_status: NonceStatus,
+        own: Option<EntryId>,
+    ) -> Result<Self, OutboxError> {
         let client = client.open(outbox.signer.clone(), Some(Nonce(nonce_status.next))).await?;
         Ok(Self { outbox, client, nonce_status, began: Instant::now(), own })
     }
@@ -145,7 +154,8 @@ impl<'a> Delivery<'a> {
         if !requests.is_empty() {
             return Plan::Send(requests);
         }
-        // Only the next window can get nonces soon, and the own request must not wait for later ones.
+        // Only the next window can get nonces soon, and the own request must not wait for later
+        // ones.
         let ahead = if own.is_some() { NONCE_WINDOW as usize } else { usize::MAX };
         let first = waiting.unnumbered().take(ahead).find_map(claim).map(|(request, _)| request.id);
         first.or(self.own).map_or(Plan::Done, |id| Plan::Wait(self.outbox.window_queue.join(id)))

@@ -9,8 +9,10 @@ use super::entry_id::EntryId;
 use super::list::Entry;
 use super::{Outbox, OutboxError, now_s};
 use crate::client::Client;
+use crate::error::ClientError;
 use outvote_session::Outcome;
 use outvote_types::limits::NONCE_WINDOW;
+use outvote_types::{Digest, Request};
 use serde::{Deserialize, Serialize};
 use std::sync::PoisonError;
 
@@ -136,6 +138,16 @@ impl Outbox {
         })
     }
 
+    /// Stores these IDs of other users' requests as executed, for the next run to load.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or written.
+    #[doc(hidden)]
+    pub fn remember(&self, ids: &[EntryId]) -> Result<(), OutboxError> {
+        let ended = |id: &EntryId| EndedRequest { id: *id, ending: Ending::Executed, operation: Vec::new() };
+        self.update(|contents| ids.iter().for_each(|id| contents.ended.put(ended(id))))
+    }
+
     /// Deletes the endings of these requests.
     ///
     /// # Errors
@@ -177,6 +189,76 @@ impl Outbox {
         Ok(())
     }
 
+    /// Assigns nonces without a quorum, to `limit` requests in all, and returns the signed requests
+    /// that may be unexecuted. `reported` is a next nonce that an honest replica has reached, or 0.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or written.
+    #[doc(hidden)]
+    pub fn sign_tracked(
+        &self,
+        cluster: &Digest,
+        reported: u64,
+        limit: usize,
+    ) -> Result<Vec<(EntryId, Request)>, OutboxError> {
+        let mut requests = self.update(|contents| {
+            let name = cluster.to_hex();
+            if reported == 0 && (contents.header.cluster != name || contents.header.next == 0) {
+                return Vec::new();
+            }
+            self.prepare_to_send(contents, name, reported);
+            // An old time keeps a replica that lags from lowering the file's next nonce.
+            let nonce_status = NonceStatus { next: reported, asked_s: 0 };
+            let next = contents.number_doubtful(&nonce_status);
+            // The outcomes under used nonces may be out of reach, so only doubts hold up the queue.
+            let is_open = |request: &WaitingRequest| request.is_doubtful && request.nonce < Some(next);
+            if !contents.waiting.numbered().chain(contents.waiting.unnumbered().take(1)).any(is_open) {
+                contents.number_new(&nonce_status, limit);
+            }
+            contents.waiting.numbered().filter(|request| request.nonce >= Some(next)).cloned().collect()
+        })?;
+        requests.sort_by_key(|request| request.nonce);
+        Ok(requests.iter().map(|request| (request.id, self.sign(cluster, request))).collect())
+    }
+
+    /// Ends the requests that were executed under the nonces below `next`, which needs no quorum.
+    /// It leaves the others to a round, and also those that are rejected with the code `defer_on`.
+    ///
+    /// # Errors
+    /// Fails if the client fails or the file cannot be read or written.
+    #[doc(hidden)]
+    pub async fn look_up_used(
+        &self,
+        connect: impl FnOnce() -> Result<Client, ClientError>,
+        next: u64,
+        defer_on: Option<&str>,
+        mut report: impl FnMut(Progress),
+    ) -> Result<(), OutboxError> {
+        let requests: Vec<_> = self.update(|contents| {
+            contents.waiting.numbered().filter(|request| request.nonce < Some(next)).cloned().collect()
+        })?;
+        if requests.is_empty() {
+            return Ok(());
+        }
+        let delivery = Delivery::with(self, &connect()?, NonceStatus { next, asked_s: 0 }, None).await?;
+        let submissions: Vec<_> = requests.iter().map(|request| delivery.start(request).1).collect();
+        for (request, submission) in requests.iter().zip(submissions) {
+            let finished = submission.finished().await?;
+            let is_rejected = |code| is_rejected_as(&finished.outcome, code);
+            if finished.outcome == Outcome::Pending
+                || is_rejected("nonce-reused")
+                || defer_on.is_some_and(is_rejected)
+            {
+                break;
+            }
+            let verdict = Verdict::Finished(finished);
+            self.update(|contents| contents.conclude(request, &verdict, None))?
+                .into_iter()
+                .for_each(&mut report);
+        }
+        Ok(())
+    }
+
     /// Returns the first unused nonce, and the requests to send.
     fn number_round(
         &self,
@@ -185,18 +267,28 @@ impl Outbox {
         limit: usize,
     ) -> Result<(u64, Vec<WaitingRequest>), OutboxError> {
         let cluster = client.committee().committee.cluster_id().to_hex();
-        let inherited = || self.inherited.lock().unwrap_or_else(PoisonError::into_inner);
         let round = self.update(|contents| {
-            if contents.is_old_copy(&cluster, nonce_status.next) {
-                for id in inherited().iter() {
+            self.prepare_to_send(contents, cluster, nonce_status.next);
+            let next = contents.number_doubtful(nonce_status);
+            // A request with a used nonce may need a new one, and later ones must not overtake it.
+            if contents.waiting.numbered().all(|request| request.nonce >= Some(next)) {
+                contents.number_new(nonce_status, limit);
+            }
+            (next, contents.waiting.numbered().cloned().collect())
+        })?;
+        *self.inherited.lock().unwrap_or_else(PoisonError::into_inner) = Vec::new();
+        Ok(round)
+    }
+
+    fn prepare_to_send(&self, contents: &mut Contents, cluster: String, next: u64) {
+        if contents.is_old_copy(&cluster, next) {
+            for id in self.inherited.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+                if contents.find(*id).is_some_and(|request| !request.is_doubtful) {
                     contents.waiting.modify(*id, |request| request.is_doubtful = true);
                 }
             }
-            contents.send_to(cluster, nonce_status.next);
-            (contents.number_round(nonce_status, limit), contents.waiting.numbered().cloned().collect())
-        })?;
-        *inherited() = Vec::new();
-        Ok(round)
+        }
+        contents.send_to(cluster, next);
     }
 }
 
@@ -212,25 +304,25 @@ impl Contents {
         after_numbered.fold(self.header.next, u64::max)
     }
 
-    /// Assigns the nonces of a round, and returns the first unused one.
-    fn number_round(&mut self, nonce_status: &NonceStatus, limit: usize) -> u64 {
+    /// R13: gives each doubtful request the used nonce that the original file would have given it.
+    /// The replicas then report its outcome, and cannot execute it again. Returns the first unused
+    /// nonce.
+    fn number_doubtful(&mut self, nonce_status: &NonceStatus) -> u64 {
         let next = self.number_at_most(nonce_status, 0);
-        let in_flight = self.waiting.numbered().count();
-        // R13: a doubtful request gets the used nonce that the original file would have given it.
-        // The replicas then report its outcome, and cannot execute it again.
         let used = self.first_unassigned()..nonce_status.next;
         let doubtful = self.waiting.unnumbered().take_while(|request| request.is_doubtful);
-        let room = (NONCE_WINDOW as usize).saturating_sub(in_flight);
+        let room = (NONCE_WINDOW as usize).saturating_sub(self.waiting.numbered().count());
         let repeats: Vec<_> = doubtful.map(|request| request.id).zip(used).take(room).collect();
         for (id, nonce) in repeats {
             self.set_nonce(id, Some(nonce));
         }
-        // A request with a used nonce may need a new one, and later requests must not overtake it.
-        if self.waiting.numbered().all(|request| request.nonce >= Some(next)) {
-            self.header.next = next;
-            self.number_at_most(nonce_status, limit.saturating_sub(in_flight));
-        }
         next
+    }
+
+    /// Assigns unused nonces until `limit` requests have one.
+    fn number_new(&mut self, nonce_status: &NonceStatus, limit: usize) {
+        let room = limit.saturating_sub(self.waiting.numbered().count());
+        self.header.next = self.number_at_most(nonce_status, room);
     }
 
     /// Records the verdict on a request that was sent, and returns the resulting steps.

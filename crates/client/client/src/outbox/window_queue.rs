@@ -1,7 +1,7 @@
 //! Lets deliveries wait for room in the session's nonce window.
 //!
-//! Only the file shows that another process has made room. The waiting deliveries take turns to read
-//! it, and share what they have read.
+//! Only the file shows that another process has made room. The waiting deliveries take turns to
+//! read it, and share what they have read.
 
 use super::contents::WaitingRequest;
 use super::entry_id::EntryId;

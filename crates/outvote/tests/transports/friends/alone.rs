@@ -64,6 +64,31 @@ async fn a_pending_command_that_this_program_cannot_decode_is_listed_as_an_error
     newer.stop().await;
 }
 
+// H35
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lone_voter_continues_from_her_backup_and_her_stream_replaces_the_lost_rows() {
+    let root = tempfile::tempdir().unwrap();
+    let [lost, backup, restored] = ["lost", "backup", "restored"].map(|name| root.path().join(name));
+    let peer = Peer::open_alone(&lost, FIRST, key_pair(0)).await.unwrap();
+    peer.send(Command::Say("saved".into())).await.unwrap();
+    peer.back_up(&backup).await.unwrap();
+    peer.send(Command::Say("lost".into())).await.unwrap();
+    let Some(Event::Data { cursor, .. }) = next(&mut peer.events(Cursor::START)).await else {
+        panic!("no data")
+    };
+    peer.stop().await;
+
+    assert!(Peer::restore_alone(&lost, FIRST, &backup).await.is_err(), "the directory has later data");
+    Peer::restore_alone(&restored, FIRST, &backup).await.unwrap();
+    let peer = Peer::open_alone(&restored, FIRST, key_pair(0)).await.unwrap();
+    assert_eq!(peer.voters(), [peer.key()]);
+    peer.send(Command::Say("new".into())).await.unwrap();
+    let first = next(&mut peer.events(cursor)).await;
+    let Some(Event::Data { rows, replaces_all: true, .. }) = first else { panic!("{first:?}") };
+    assert_eq!(rows, [(0, Some("saved".into())), (1, Some("new".into()))]);
+    peer.stop().await;
+}
+
 /// Returns the logic of `OwnRows` for values of an enum with these variants.
 macro_rules! logic_of_rows {
     ($table:literal, $($variant:ident),*) => {{

@@ -87,6 +87,9 @@ pub(super) struct Screen {
     /// The commands that have ended without being executed, with a description.
     pub(super) failed: BTreeMap<CommandId, String>,
     pub(super) health: Option<Health>,
+    pub(super) members: Option<Vec<PublicKey>>,
+    /// The number of voters, and of the liars and sleepers that they tolerate.
+    pub(super) tolerance: [usize; 3],
     pub(super) liars: Vec<PublicKey>,
     pub(super) has_lost_vote: bool,
     pub(super) proposals: Vec<Proposal>,
@@ -105,6 +108,7 @@ async fn show(mut events: Events<Chat, u64, String>, screen: Arc<Mutex<Screen>>)
             Event::Rejected { id, .. }
             | Event::OutcomeUnknown { id, .. }
             | Event::Cancelled { id }
+            | Event::Conflict { id, .. }
             | Event::Deferred { id } => drop(screen.failed.insert(id, event.to_string())),
             Event::Data { rows, cursor, replaces_all, .. } => {
                 if replaces_all {
@@ -119,6 +123,8 @@ async fn show(mut events: Events<Chat, u64, String>, screen: Arc<Mutex<Screen>>)
                 screen.cursor = cursor.to_string().parse().unwrap();
             }
             Event::Health(health) => screen.health = Some(health),
+            Event::Members(members) => screen.members = members,
+            Event::Tolerance { voters, liars, sleepers } => screen.tolerance = [voters, liars, sleepers],
             Event::Liar { who, .. } => screen.liars.push(who),
             Event::VoteLost => screen.has_lost_vote = true,
             Event::Proposal(proposal) => screen.proposals.push(proposal),
@@ -181,6 +187,12 @@ impl Friends {
         self.peer(friend)
     }
 
+    /// Lets friend 0 add a friend without a vote, who then joins.
+    pub(super) async fn invite(&self, friend: u8) {
+        tokio::time::timeout(PATIENCE, self.peer(0).add(key(friend))).await.unwrap().unwrap();
+        self.join(friend).await;
+    }
+
     /// Joins with an invitation from friend 0.
     pub(super) async fn join(&self, friend: u8) {
         let invitation = self.peer(0).invitation().await.unwrap().to_string().parse().unwrap();
@@ -192,7 +204,11 @@ impl Friends {
         peer.stop().await;
         showing.await.unwrap();
         self.screen(friend).health = None;
-        // A stopped app refuses streams.
+        self.disconnect(friend);
+    }
+
+    /// A stopped app refuses streams.
+    pub(super) fn disconnect(&self, friend: u8) {
         drop(self.network.for_replica(key(friend)));
     }
 

@@ -7,11 +7,11 @@ use outvote::prelude::*;
 use outvote_testkit::until_async;
 use std::fs;
 
-/// Returns the next event that is not about the health.
+/// Returns the next event that is not about the group.
 async fn next<M: StateMachine, K, V>(events: &mut Events<M, K, V>) -> Event<M, K, V> {
     loop {
         match tokio::time::timeout(PATIENCE, events.next()).await.unwrap().unwrap() {
-            Event::Health(_) => {}
+            Event::Health(_) | Event::Members(_) | Event::Tolerance { .. } => {}
             other => return other,
         }
     }
@@ -155,6 +155,7 @@ async fn a_command_that_the_voters_cannot_decode_waits_in_its_place_until_they_u
     let friends = Friends::new(GroupKind::CrashTolerant);
     let ada = friends.open(0, OwnRows::<u8, Post>::new("posts")).await;
     let invitation = ada.found_as(GroupKind::CrashTolerant, &[ada.card()]).await.unwrap();
+    ada.add(key(1)).await.unwrap();
     let ben = friends.open(1, OwnRows::<u8, updated::Post>::new("posts")).await;
     ben.join_as(GroupKind::CrashTolerant, &invitation, [key(0)]).await.unwrap();
     let mut events = ben.events(Cursor::START);
@@ -188,7 +189,7 @@ async fn an_old_copy_of_the_queue_repeats_no_command() {
     let ada = friends.start(0, FIRST).await;
     ada.found_as(GroupKind::CrashTolerant, &[ada.card()]).await.unwrap();
     friends.start(1, FIRST).await;
-    friends.join(1).await;
+    friends.invite(1).await;
     friends.say(1, "first").await;
     let outbox = friends.directory(1).join("data/outbox");
     let mut texts = vec!["first"];

@@ -21,7 +21,10 @@ async fn a_peer_joins_only_a_group_with_the_expected_kind_and_one_vote_for_each_
     assert!(matches!(cards[1].to_string()[1..].parse::<Card>(), Err(PeerError::InvalidText)));
     let invited = friends.peer(1);
     friends.until_health(1, |health| *health == Health::NotJoined).await;
-    assert!(matches!(friends.peer(0).found(&cards[..3]).await, Err(PeerError::TooFewCards(3))));
+    assert!(matches!(
+        friends.peer(0).found_as(GroupKind::Byzantine, &cards[..3]).await,
+        Err(PeerError::TooFewCards(3))
+    ));
     let honest = friends.peer(0).found(&cards[..4]).await.unwrap();
     let demo = friends.peer(5).found_as(GroupKind::Demo, &cards[..4]).await.unwrap();
     assert!(matches!(invited.join(&demo, (0..4).map(key)).await, Err(PeerError::OtherKind(GroupKind::Demo))));
@@ -73,6 +76,7 @@ async fn a_peer_joins_only_a_group_with_the_expected_kind_and_one_vote_for_each_
 async fn with_two_voters_asleep_a_friend_reads_learns_who_is_missing_and_loses_no_command() {
     let mut friends = Friends::found(GroupKind::Byzantine).await;
     friends.until_all_show(&["first"]).await;
+    friends.peer(0).add(key(4)).await.unwrap();
     friends.stop(2).await;
     friends.stop(3).await;
     friends.start(4, FIRST).await;
@@ -107,7 +111,7 @@ async fn voters_and_a_friend_without_a_vote_get_the_proof_against_a_liar() {
     }
     until("the liar knows that her vote is gone", || friends.screen(2).has_lost_vote).await;
     friends.start(4, FIRST).await;
-    friends.join(4).await;
+    friends.invite(4).await;
     until("the friend has the proof", || friends.screen(4).liars == [key(2)]).await;
     assert!([0, 1, 3, 4].iter().all(|friend| !friends.screen(*friend).has_lost_vote));
     friends.peer(2).lie(Some(Lie::CorruptAnswers)).await.unwrap();
@@ -121,7 +125,7 @@ async fn voters_and_a_friend_without_a_vote_get_the_proof_against_a_liar() {
 async fn a_stream_says_that_a_command_waits_although_the_voters_report_no_obstacle() {
     let mut friends = Friends::found(GroupKind::Demo).await;
     friends.start(4, FIRST).await;
-    friends.join(4).await;
+    friends.invite(4).await;
     friends.until_all_show(&["first"]).await;
     friends.stop(3).await;
     // This voter answers clients, but hears of nothing to vote on.

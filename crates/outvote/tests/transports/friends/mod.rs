@@ -4,7 +4,9 @@ mod app;
 
 mod alone;
 mod commands;
+mod evening;
 mod groups;
+mod members;
 mod messages;
 mod reading;
 mod stories;

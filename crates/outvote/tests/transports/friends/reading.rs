@@ -11,7 +11,7 @@ pub(super) async fn next<M: StateMachine, K, V>(events: &mut Events<M, K, V>) ->
     loop {
         match tokio::time::timeout(PATIENCE, events.next()).await.unwrap() {
             Some(Event::Health(health)) if !matches!(health, Health::NeedsUpdate { .. }) => {}
-            Some(Event::Unconfirmed { .. }) => {}
+            Some(Event::Unconfirmed { .. } | Event::Members(_) | Event::Tolerance { .. }) => {}
             other => return other,
         }
     }
@@ -53,6 +53,7 @@ async fn a_stream_says_that_the_rules_refuse_its_caller_or_that_its_program_has_
     let mut friends = Friends::new(GroupKind::CrashTolerant);
     let ada = friends.start(0, FIRST).await;
     let invitation = ada.found_as(GroupKind::CrashTolerant, &[ada.card()]).await.unwrap();
+    ada.open_to_all().await.unwrap();
     friends.say(0, "private").await;
 
     let stranger = friends.open(STRANGER, FIRST).await;

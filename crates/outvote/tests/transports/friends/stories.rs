@@ -123,7 +123,7 @@ async fn during_a_rolling_fix_every_screen_stays_current_and_explains_the_pause(
 async fn a_friend_who_gives_up_her_vote_reads_and_writes_on_and_can_get_it_back() {
     let mut friends = Friends::found(GroupKind::Byzantine).await;
     friends.start(4, FIRST).await;
-    friends.join(4).await;
+    friends.invite(4).await;
     friends.say(4, "without a vote").await;
     assert!(matches!(friends.peer(0).propose(&[key(4)], &[]), Err(PeerError::NotAVoter(_))));
     friends.peer(0).propose(&[key(3)], &[friends.peer(4).card()]).unwrap();

@@ -45,6 +45,8 @@ async fn show<M: App>(mut events: Events<M, RowKey, String>, screen: Arc<Mutex<S
             }
             // Some recorded commands break the rules on purpose.
             Event::Health(_)
+            | Event::Members(None)
+            | Event::Tolerance { .. }
             | Event::Unconfirmed { .. }
             | Event::Rejected { error: CallError::Application(_), .. } => {}
             Event::Proposal(proposal) => screen.proposals.push(proposal),

@@ -95,6 +95,7 @@ async fn obey(peer: &Peer<Chat>, words: &[&str]) -> Result<String> {
         ["edit", id, text] => drop(peer.send(Command::Edit(id.parse()?, (*text).into())).await?),
         ["delete", id] => drop(peer.send(Command::Delete(id.parse()?)).await?),
         ["found", texts @ ..] => drop(peer.found_as(GroupKind::Demo, &cards(texts)?).await?),
+        ["add", friend] => peer.add(key(friend)?).await?,
         ["invite", path] => std::fs::write(path, peer.invitation().await?.to_string())?,
         ["join", path, voters @ ..] => {
             let voters = voters.iter().map(|voter| key(voter)).collect::<std::result::Result<Vec<_>, _>>()?;
@@ -137,10 +138,14 @@ fn follow(peer: &Peer<Chat>, mut database: Connection) -> Result<()> {
             }
             Event::Health(health) => ("health".into(), health.describe(name)),
             Event::Liar { who, .. } => (format!("liar {}", name(&who)), String::new()),
+            Event::Members(_) => ("members".into(), event.describe(name)),
+            Event::Tolerance { .. } => ("tolerance".into(), event.describe(name)),
             Event::VoteLost => ("lost vote".into(), String::new()),
             // The others' approvals may have been enough, and the proposal is then gone.
             Event::Proposal(proposal) => ("approval".into(), format!("{:?}", peer.approve(&proposal))),
-            Event::Unconfirmed { id, .. } | Event::Deferred { id } => (format!("grey {id}"), String::new()),
+            Event::Unconfirmed { id, .. } | Event::Conflict { id, .. } | Event::Deferred { id } => {
+                (format!("grey {id}"), String::new())
+            }
             Event::Rejected { .. } | Event::OutcomeUnknown { .. } | Event::Cancelled { .. } => {
                 ("failure".into(), event.to_string())
             }

@@ -4,6 +4,7 @@
 mod demo_handle;
 mod executed_blocks;
 mod handle;
+mod own_queries;
 mod reaching;
 mod recorder;
 

@@ -1,0 +1,15 @@
+//! Keeps signed requests while the replicas cannot execute them, passes them on to the other
+//! replicas, and submits them in the order of their arrival once there is a quorum.
+//!
+//! A `Peer` and the chat share this code, each with its own [`Policy`]. The rules U7 to U10 in
+//! `apps/chat/docs/spec/unconfirmed-messages.md` specify it.
+
+mod each_peer;
+mod policy;
+mod service;
+mod store;
+
+pub use each_peer::to_each_peer;
+pub use policy::{Admission, Policy, Refusal};
+pub use service::Carrier;
+pub use store::{Record, Store};
