@@ -2,10 +2,8 @@
 //! read marks.
 
 use crate::marks::FORWARDED_PREFIX;
-use futures_util::future::join_all;
 use outvote::NodeHandle;
 use outvote::unstable::messages::receive;
-use outvote_sdk::committee::ReplicaId;
 use tokio::sync::mpsc;
 
 /// B1: the number of messages of each kind that wait for their service.
@@ -35,23 +33,5 @@ impl Forwarded {
             }
         });
         Self { requests, marks }
-    }
-}
-
-/// Returns the members of the current committee.
-pub(crate) fn members(handle: &NodeHandle) -> impl Iterator<Item = ReplicaId> + use<> {
-    (0..).map(ReplicaId).take(handle.committee().committee.members.len())
-}
-
-/// Runs a task for each other member, and starts the tasks again whenever the committee changes.
-pub(crate) async fn to_each_peer<F: Future<Output = ()>>(handle: &NodeHandle, task: impl Fn(ReplicaId) -> F) {
-    loop {
-        let epoch = handle.committee().committee.epoch();
-        let me = handle.place();
-        let peers = join_all(members(handle).filter(|id| Some(*id) != me).map(&task));
-        tokio::select! {
-            () = async { peers.await; std::future::pending().await } => {}
-            () = handle.until_after(epoch) => {}
-        }
     }
 }

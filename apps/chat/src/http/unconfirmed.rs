@@ -77,8 +77,12 @@ async fn store(
 
 fn error_of(refusal: Refusal) -> ApiError {
     match refusal {
+        Refusal::Malformed => ApiError::bad_input(
+            "an unconfirmed request cannot have this form",
+            "sign each operation as a request of its own, in the flat form",
+        ),
         Refusal::Invalid(error) => error,
-        Refusal::NotADevice => ApiError::new(
+        Refusal::Stranger => ApiError::new(
             StatusCode::FORBIDDEN,
             "not-a-device",
             "the request's session key is not a current device of a registered user",

@@ -1,8 +1,7 @@
 //! U31: sends marks to the other replicas. No connection stays open while nobody reads.
 
 use super::service::Marks;
-use crate::forwarded::to_each_peer;
-use outvote::unstable::messages::{Connection, is_reachable};
+use outvote::unstable::messages::{Connection, is_reachable, to_each_peer};
 use outvote_sdk::committee::ReplicaId;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
