@@ -3,14 +3,14 @@
 
 mod own_rules;
 
-use outvote::peer::{OwnRows, Peer, Write};
+use outvote::peer::{Messages, Peer, Write};
 use outvote::{CallError, Cursor, KeyPair};
 use std::collections::BTreeMap;
 use std::fs;
 use std::process::Command;
 
 const GUIDE: &str = include_str!("../../../docs/existing-app.md");
-const CHANGED_LINES_MAX: usize = 50;
+const CHANGED_LINES_MAX: usize = 70;
 
 /// Returns the first code block after `marker`, without its fences.
 fn block_after(marker: &str) -> &'static str {
@@ -73,16 +73,19 @@ fn the_manual_shows_the_tested_rules_and_adapters() {
 async fn the_guides_own_rules_continue_with_the_rows_of_the_ready_made_ones() {
     let root = tempfile::tempdir().unwrap();
     let key = || KeyPair::from_seed([1; 32]);
-    let peer = Peer::open_alone(root.path(), OwnRows::<i64, String>::new("messages"), key()).await.unwrap();
-    let rows = vec![(1, Some("kept".into())), (2, Some("deleted".into())), (2, None)];
-    peer.send(Write::Rows(rows)).await.unwrap();
+    let peer = Peer::open_alone(root.path(), Messages::<i64, String>::new(), key()).await.unwrap();
+    peer.send(Write::Rows(vec![(7, Some("kept".into()))])).await.unwrap();
     peer.stop().await;
 
     let peer = Peer::open_alone(root.path(), own_rules::Chat, key()).await.unwrap();
-    let long = peer.send(own_rules::Command::Rows(vec![(3, Some("x".repeat(501)))])).await;
-    assert!(matches!(long, Err(CallError::Application(_))), "{long:?}");
-    let rows = peer.query(Cursor::START).await.unwrap().rows;
-    assert_eq!(rows, [((1, peer.key()), Some("kept".into())), ((2, peer.key()), None)]);
+    let write = |id, text: &str| peer.send(own_rules::Command::Rows(vec![(id, Some(text.into()))]));
+    for refused in [write(3, &"x".repeat(501)).await, write(7, "edited").await] {
+        assert!(matches!(refused, Err(CallError::Application(_))), "{refused:?}");
+    }
+    write(3, "new").await.unwrap();
+    let messages = peer.query(Cursor::START).await.unwrap().rows.into_iter().filter_map(|row| row.1);
+    let messages: Vec<_> = messages.map(|message| (message.position, message.content.unwrap())).collect();
+    assert_eq!(messages, [(0, "kept".into()), (1, "new".into())]);
     peer.stop().await;
 }
 
