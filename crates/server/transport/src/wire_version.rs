@@ -8,9 +8,9 @@ use std::cmp::Ordering;
 
 /// Raise this, and the number in [`CLIENT_ALPN`], when a message between replicas or with clients
 /// changes so that a program of the previous version would misread it.
-pub const WIRE_VERSION: u8 = 4;
+pub const WIRE_VERSION: u8 = 5;
 /// The ALPN protocol name for connections from clients of this version.
-pub const CLIENT_ALPN: &[u8] = b"outvote-client/4";
+pub const CLIENT_ALPN: &[u8] = b"outvote-client/5";
 const CLIENT_PREFIX: &str = "outvote-client/";
 
 /// How another program's wire version differs from this program's. The two cannot connect.
