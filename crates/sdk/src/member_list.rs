@@ -12,7 +12,7 @@
 use crate::state_machine::StateMachine;
 use outvote_application::{Answer, Context, StateReader, StateWriter};
 use outvote_types::limits::MAX_REPLICAS;
-use outvote_types::{BoundedVec, Committee, Epoch, PublicKey, decode, encode};
+use outvote_types::{BoundedVec, Committee, PublicKey, decode, encode};
 
 /// The whole query for the list, and the start of a change. No variant, length, option or boolean
 /// starts with these bytes.
@@ -26,9 +26,6 @@ pub const MEMBERS_MAX: usize = 1024;
 const CHANGED: &[u8] = b"\x01outvote-members/1";
 /// No table's name contains the byte 0xff.
 const STATE_KEY: &[u8] = b"\xffoutvote/members";
-/// The end of the genesis salt of a cluster that starts with an empty list. A random salt has it
-/// with probability 2^-32.
-const SALT_MARK: &[u8; 4] = b"list";
 
 /// The keys that may read and write.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,7 +73,8 @@ impl Stored {
         let committee = state.members().map(|members| &members.committee);
         let closed = MemberList::Only(Vec::new());
         let Some(bytes) = bytes else {
-            let list = if committee.is_some_and(starts_closed) { closed } else { MemberList::Unset };
+            let list =
+                if committee.is_some_and(Committee::starts_closed) { closed } else { MemberList::Unset };
             return Self { list, owners: Vec::new() };
         };
         let (list, mut owners): (Vec<u8>, Vec<(PublicKey, PublicKey)>) = decode(&bytes).unwrap_or_default();
@@ -137,19 +135,6 @@ impl MemberList {
 #[must_use]
 pub const fn is_supported<M: StateMachine>() -> bool {
     M::PRIVATE && M::IDENTIFIES_CALLERS
-}
-
-/// Returns the genesis salt of a cluster that admits no key until a voter has added one.
-#[must_use]
-pub fn closed_salt(mut salt: [u8; 32]) -> [u8; 32] {
-    salt[32 - SALT_MARK.len()..].copy_from_slice(SALT_MARK);
-    salt
-}
-
-/// Returns true if this is the first committee of a cluster with a [`closed_salt`].
-#[must_use]
-pub fn starts_closed(committee: &Committee) -> bool {
-    committee.epoch == Epoch::FIRST && committee.genesis_salt.ends_with(SALT_MARK)
 }
 
 pub(crate) fn admits<M: StateMachine>(key: Option<&PublicKey>, state: &StateReader<'_>) -> bool {

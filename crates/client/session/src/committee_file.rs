@@ -20,6 +20,7 @@ const TOP_KEYS: &[&str] = &[
     "epoch",
     "genesis_salt",
     "rules",
+    "closed",
     "checkpoint_interval",
     "checkpoint_bytes",
     "tenure_blocks",
@@ -234,6 +235,9 @@ impl CommitteeFile {
             );
             return Err(top.bad("rules", &problem));
         }
+        if top.get("closed").is_some() && top.flag("closed")? != committee.starts_closed() {
+            return Err(top.bad("closed", "contradicts `genesis_salt`. Remove that line"));
+        }
         let lineage = later_lineage.map_or_else(|| epoch_changes::check(&top, &committee), Ok)?;
         handovers::check(&top, lineage.first())?;
         Ok((Self { committee, addresses, http }, lineage))
@@ -274,6 +278,10 @@ impl CommitteeFile {
         if let rules @ 2.. = committee.initial_rules() {
             let _ = writeln!(text, "# The version of the application's rules that the cluster started with.");
             let _ = writeln!(text, "rules = {rules}");
+        }
+        // For the same reason, a program without the list of members must reject this file.
+        if committee.starts_closed() {
+            text.push_str("# Only the keys that a voter has added may read and write.\nclosed = true\n");
         }
         text.push_str(&committee_parameters::to_toml(&committee.parameters));
         let names = names.iter().map(String::as_str).chain(std::iter::repeat(""));

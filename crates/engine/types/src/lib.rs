@@ -85,7 +85,7 @@ pub use quorum::{Quorum, QuorumError};
 pub use reminder::Reminder;
 pub use reply::{Answer, PayloadLeaf, Reply, ResponseStatement, ResultKind, ResultLeaf};
 pub use request::{Author, Operation, Request, RequestBody, SALT_BYTES, SALT_MARK};
-pub use rules_mark::salt_with_rules_version;
+pub use rules_mark::{closed_salt, salt_with_rules_version};
 pub use signing::{Domain, Kind, PublicKey, Signable, Signature, Signed};
 pub use status_statement::{Challenge, StatusStatement};
 pub use verified::Verified;

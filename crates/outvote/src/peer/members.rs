@@ -137,7 +137,7 @@ async fn execute(client: &Client, dir: &NodeDir, change: Vec<u8>) -> Result<(), 
 
 /// The state shows this only during the first epoch, which may end before the list has a member.
 fn was_founded_closed(node: &NodeHandle) -> bool {
-    node.lineage().committees().iter().any(|(_, committee)| member_list::starts_closed(committee))
+    node.lineage().committees().iter().any(|(_, committee)| committee.starts_closed())
 }
 
 /// Keeps `State::members` up to date. Never returns.

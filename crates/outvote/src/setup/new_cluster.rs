@@ -4,9 +4,8 @@ use super::{PublicIdentity, Refusal, SetupError};
 use crate::cluster::salt;
 use crate::peer::Invitation;
 use outvote_ledger::{Application, InitialState};
-use outvote_sdk::member_list::closed_salt;
 use outvote_session::{CommitteeFile, MemberEntry};
-use outvote_types::{Mode, Parameters, salt_with_rules_version};
+use outvote_types::{Mode, Parameters, closed_salt, salt_with_rules_version};
 
 /// The members and settings of a new cluster. [The module](super) has an example.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 
 use crate::support::key;
 use outvote_session::{CommitteeFile, CommitteeFileError, MemberEntry};
-use outvote_types::{Member, Mode, Parameters, PublicKey, salt_with_rules_version};
+use outvote_types::{Member, Mode, Parameters, PublicKey, closed_salt, salt_with_rules_version};
 
 fn entries(n: u8) -> Vec<MemberEntry> {
     (0..n)
@@ -63,6 +63,17 @@ fn the_cluster_id_covers_the_initial_rules_version() {
     let changed = refusal(&marked.replace("\nrules = 4\n", "\nrules = 5\n"));
     assert!(changed.contains("`rules` must be 4"), "{changed}");
     assert!(refusal(&format!("rules = 4\n{}", text())).contains("`rules` must be 1"));
+}
+
+#[test]
+fn a_closed_cluster_has_a_key_that_older_programs_refuse() {
+    let salt = closed_salt([3; 32]);
+    let file = CommitteeFile::create_in(Mode::Byzantine, entries(4), salt, true, Parameters::default());
+    let closed = file.unwrap().to_toml();
+    assert!(closed.contains("\nclosed = true\n"), "{closed}");
+    assert!(CommitteeFile::parse(&closed).unwrap().committee.starts_closed());
+    assert!(!text().contains("closed"));
+    assert!(refusal(&format!("closed = true\n{}", text())).contains("`closed` contradicts"));
 }
 
 #[test]
