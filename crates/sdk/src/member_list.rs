@@ -8,7 +8,12 @@
 //! gets its first list only once `f + 1` replicas have asked for one, which a server's never do.
 //! Each change also names the replica's owner, who is then a member for as long as that replica
 //! votes.
+//!
+//! Release 0.2 rejects a change as malformed, and a lying replica can put one into its blocks. A
+//! cluster that started without a list must give the same result, until it has switched to a rules
+//! version that only programs with lists support (E17).
 
+use crate::rules;
 use crate::state_machine::StateMachine;
 use outvote_application::{Answer, Context, StateReader, StateWriter};
 use outvote_types::limits::MAX_REPLICAS;
@@ -55,7 +60,14 @@ impl Change {
     /// Returns the operation with which the replica of the voter `owner` makes this change.
     #[must_use]
     pub fn encode(self, owner: PublicKey, keys: &[PublicKey]) -> Vec<u8> {
-        [MARK, &encode(&(self as u8, owner, keys))].concat()
+        self.encode_with(owner, keys, None)
+    }
+
+    /// Like `encode`, with the cluster's `first` committee. After the first epoch, only that shows
+    /// that a cluster whose list has never changed has started closed.
+    #[must_use]
+    pub fn encode_with(self, owner: PublicKey, keys: &[PublicKey], first: Option<&Committee>) -> Vec<u8> {
+        [MARK, &encode(&(self as u8, owner, keys, first))].concat()
     }
 }
 
@@ -154,10 +166,17 @@ pub(crate) fn try_change<M: StateMachine>(
     let body = operation.strip_prefix(MARK).filter(|_| is_supported::<M>())?;
     let committee = &state.reader().members()?.committee.clone();
     has_link_key(committee, &context.author).then_some(())?;
-    let (kind, owner, keys): (u8, PublicKey, BoundedVec<PublicKey, MEMBERS_MAX>) = decode(body).ok()?;
+    let (kind, owner, keys, first): (u8, PublicKey, BoundedVec<PublicKey, MEMBERS_MAX>, Option<Committee>) =
+        decode(body).ok()?;
     let changes = [Change::Add, Change::Remove, Change::Replace, Change::Open];
     let change = changes.into_iter().find(|change| *change as u8 == kind)?;
     let Stored { list, mut owners } = Stored::read(&state.reader());
+    let has_started_closed =
+        first.is_some_and(|first| first.starts_closed() && first.cluster_id() == committee.cluster_id());
+    let has_switched = M::MEMBERS_SINCE.is_some_and(|since| rules::active(&state.reader()) >= since);
+    if list == MemberList::Unset && !has_started_closed && !has_switched {
+        return None;
+    }
     owners.retain(|(link_key, _)| *link_key != context.author);
     if (change, &list) != (Change::Open, &MemberList::Unset) {
         owners.push((context.author, owner));

@@ -80,6 +80,13 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Keep the default if your query hides anything from some members.
     const SHARES_COMMANDS: bool = false;
 
+    /// The rules version from which a `Peer`'s group can get a list of members if it was founded
+    /// without one, as before release 0.3. A new group does not need this.
+    ///
+    /// Raise [`RULES`](Self::RULES), set this to the new number, and never change it. An earlier
+    /// number could make replicas disagree about the blocks that an older program has executed.
+    const MEMBERS_SINCE: Option<u16> = None;
+
     /// The age by which replicas erase old commands and deleted rows from their files, unless an
     /// operator sets `limits.forget_after`. The tables stay, but older receipts and subscriptions
     /// from the start become unavailable. `None` keeps everything. A new value also applies to

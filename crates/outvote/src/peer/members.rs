@@ -8,7 +8,7 @@ use outvote_crypto::{KeyFile, KeyRole};
 use outvote_node::{NodeDir, NodeError, NodeHandle};
 use outvote_sdk::StateMachine;
 use outvote_sdk::member_list::{self, Change, MemberList};
-use outvote_types::{Answer, Epoch, PublicKey};
+use outvote_types::{Answer, Committee, Epoch, PublicKey};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -88,6 +88,7 @@ impl<M: StateMachine> Peer<M> {
     ///
     /// A group that has never had a list, such as one from before release 0.3, closes once more
     /// voters have called this than may lie. It then has the friends of the last of those calls.
+    /// Such a group must first switch to the rules version [`StateMachine::MEMBERS_SINCE`].
     ///
     /// # Errors
     /// Fails like [`add`](Self::add), or if the state machine is not
@@ -103,9 +104,16 @@ impl<M: StateMachine> Peer<M> {
             let is_open = matches!(change, Change::Add | Change::Open);
             return if is_open { Ok(()) } else { Err(PeerError::NotPrivate) };
         }
+        let first = closed_first_committee(&running.node);
         let mut state = self.inner.state.clone();
+        let is_unset = state.borrow().members == Members::Known(MemberList::Unset);
+        if is_unset && first.is_none() && M::MEMBERS_SINCE.is_none() {
+            let reason = "the group was founded without a list. Raise `RULES`, and set `MEMBERS_SINCE`";
+            return if change == Change::Open { Ok(()) } else { Err(PeerError::Members(reason.into())) };
+        }
+        let operation = change.encode_with(self.key(), keys, first.as_ref());
         tokio::select! {
-            result = execute(&running.client, &self.inner.dir, change.encode(self.key(), keys)) => result,
+            result = execute(&running.client, &self.inner.dir, operation) => result,
             () = async { drop(state.wait_for(|state| state.end.is_some()).await) } => Err(PeerError::Stopped),
         }
     }
@@ -137,7 +145,11 @@ async fn execute(client: &Client, dir: &NodeDir, change: Vec<u8>) -> Result<(), 
 
 /// The state shows this only during the first epoch, which may end before the list has a member.
 fn was_founded_closed(node: &NodeHandle) -> bool {
-    node.lineage().committees().iter().any(|(_, committee)| committee.starts_closed())
+    closed_first_committee(node).is_some()
+}
+
+fn closed_first_committee(node: &NodeHandle) -> Option<Committee> {
+    node.lineage().committees().into_iter().map(|(_, committee)| committee).find(Committee::starts_closed)
 }
 
 /// Keeps `State::members` up to date. Never returns.
@@ -178,8 +190,9 @@ pub(super) async fn enrol(running: &Running, dir: &NodeDir, me: PublicKey, state
         // Every change adds its own voter, even if the list has no room for the others.
         let is_founding = node.committee().committee.epoch() == Epoch::FIRST && !has_failed;
         let others = if is_founding { state.borrow().voters.clone() } else { Vec::new() };
+        let operation = Change::Add.encode_with(me, &others, closed_first_committee(node).as_ref());
         if node.place().is_some()
-            && let Err(error) = execute(client, dir, Change::Add.encode(me, &others)).await
+            && let Err(error) = execute(client, dir, operation).await
         {
             has_failed = true;
             tracing::warn!(%error, "cannot add this voter to the group's members yet");

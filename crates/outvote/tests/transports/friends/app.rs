@@ -33,6 +33,8 @@ pub(super) const FIXED: Chat = Chat(500);
 
 impl<const QUERY_VERSION: u16> StateMachine for Chat<QUERY_VERSION> {
     const FORGET_AFTER: Option<Duration> = Some(Duration::from_secs(4));
+    // No earlier release has run this state machine.
+    const MEMBERS_SINCE: Option<u16> = Some(1);
     const QUERY_VERSION: u16 = QUERY_VERSION;
 
     type Command = Command;

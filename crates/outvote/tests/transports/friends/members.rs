@@ -2,7 +2,7 @@
 
 use super::app::{Command, FIRST, Friends, Screen, key, key_pair};
 use crate::peers::{PATIENCE, Peers, connect, until};
-use outvote::peer::{GroupKind, PeerError};
+use outvote::peer::{GroupKind, Messages, PeerError};
 use outvote::prelude::*;
 use outvote::{Answer, Health, KeyFile, KeyRole, Mode, NodeDir};
 use outvote_sdk::member_list::Change;
@@ -152,5 +152,23 @@ async fn one_replica_alone_cannot_give_a_list_to_a_cluster_that_has_none() {
     client.typed::<super::app::Chat>().execute(Command::Say("still open".into())).await.unwrap();
     request(1, Change::Replace).await;
     assert_is_refused(&client).await;
+    servers.stop_all().await;
+}
+
+// E17
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn a_cluster_that_started_without_a_list_rejects_a_change_as_release_0_2_does() {
+    let mut servers = Peers::new(4, Mode::Byzantine);
+    for index in 0..4 {
+        servers.start(index, Messages::<u64, String>::new().into_application()).await;
+    }
+    let client = servers.client(servers.network.clone()).await;
+    let link_key = KeyFile::load(&servers.home(0).link_key(), KeyRole::Link).unwrap();
+    let session = client.open(Arc::new(link_key), None).await.unwrap();
+    for change in [Change::Add, Change::Remove, Change::Replace, Change::Open] {
+        let executed = session.execute(change.encode(key(0), &[])).await.unwrap();
+        assert_eq!(executed.answer, Messages::<u64, String>::malformed());
+    }
     servers.stop_all().await;
 }
