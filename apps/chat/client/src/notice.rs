@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 /// The reason why nothing is written to a chat that lacks the newest rules version.
 pub(crate) const UPGRADING: &str = "this chat is upgrading, and can only be read until that is done. It takes a moment \
-    once all of its machines run the newest program, or a week if one of them stays offline";
+    once enough of its machines run the newest program, such as three of four";
 
 /// A warning that does not make a call fail. Its `Display` text is written for people.
 ///

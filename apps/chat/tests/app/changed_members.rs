@@ -11,7 +11,7 @@ use serde_json::json;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
 async fn browsers_keep_writing_across_an_epoch_change_and_the_new_replica_serves_them() {
-    let mut cluster = Cluster::of(outvote::Cluster::of(4).initial_rules(1).without(ReplicaId(3))).await;
+    let mut cluster = Cluster::start_with_first_rules().await;
     let mut ada = Person::new();
     ada.does(&cluster, 0, register("ada")).await;
     ada.does(&cluster, 0, create("lobby", Access::Public)).await;
@@ -55,7 +55,7 @@ async fn browsers_keep_writing_across_an_epoch_change_and_the_new_replica_serves
     let shown = cluster.get(0, "/api/v1/cluster").await;
     assert_eq!((&shown.json()["epoch"], &shown.json()["members"][3]["name"]), (&json!(1), &json!("dee")));
     assert!(shown.headers["content-security-policy"].contains(&format!("http://{}", cluster.pages[4])));
-    // G2: the offline replica kept newer rules from starting. Now all four approve them.
+    // G2: only two replicas approved newer rules before. The new replica completes the quorum.
     cluster.get_until(4, "/api/v1/rules", |rules| rules.json()["version"] == NEWEST_RULES).await;
     cluster.stop().await;
 }

@@ -269,8 +269,8 @@ impl Demo {
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        // A chat stored by version 0.1.0 creates its lobby once all replicas have approved newer
-        // rules. If a replica is missing, that takes a week, so do not wait.
+        // A chat stored by version 0.1.0 creates its lobby once a quorum has approved newer rules.
+        // If replicas are missing, there may be no quorum, so do not wait.
         let end = Instant::now() + if is_complete { LOBBY_TIMEOUT } else { Duration::ZERO };
         for http_address in &http_addresses {
             while Instant::now() < end && !has_lobby(http_address).await {

@@ -19,14 +19,15 @@ fn rooms_are_as_before(stage: &Stage, release: &Path, file: &str) {
 // G2
 #[test]
 #[ignore = "slow"]
-fn a_released_chat_with_old_rules_is_readable_and_upgrades_when_its_last_replica_arrives() {
+fn a_released_chat_with_old_rules_is_readable_and_upgrades_when_a_quorum_runs() {
     for release in releases_with("old-rules.tar.xz") {
         let (stage, port) = unpacked_on_free_ports(&release, "old-rules");
         // Two replicas cannot upgrade, however old their stored approvals have become.
         let _awake = [0, 1].map(|id| start(&stage, HOMES[id]));
         wait_for_rules(port, STORED_RULES);
-        let _third = start(&stage, HOMES[2]);
         rooms_are_as_before(&stage, &release, "before.txt");
+        let _third = start(&stage, HOMES[2]);
+        wait_for_rules(port, NEWEST_RULES);
 
         // This replica has keys but no data, so it executes the blocks of the old rules.
         let _last = start(&stage, HOMES[3]);

@@ -178,8 +178,8 @@ fn upgrade_with_seed(released: &Path, seed: u64) {
             cluster.assert_status_names(&order[count..]);
             ada.wait_for_progress(!HAS_NEW_WIRE_VERSION || count == 1);
             let has_quorum = !HAS_NEW_WIRE_VERSION || count >= 3;
-            // Bob's client writes only under the newest chat rules, and new ones need all replicas.
-            bob.wait_for_progress(has_quorum && (NEWEST_RULES == RELEASED_RULES || count == 4));
+            // Bob's client writes only under the newest chat rules, and new ones need a quorum.
+            bob.wait_for_progress(has_quorum && (NEWEST_RULES == RELEASED_RULES || count >= 3));
             assert_eq!(cluster.probe(id, "/livez"), 200);
             until_is(&if has_quorum { 200 } else { 503u16 }, || cluster.probe(id, "/readyz"));
         }

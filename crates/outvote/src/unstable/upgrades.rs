@@ -2,7 +2,8 @@
 //!
 //! A replica collects the approvals by itself if the application returns a switch, as
 //! [`rules`](super::rules) describes. An application that returns none can run [`approve_rules`] in
-//! a task of its own instead.
+//! a task of its own instead, or [`approve_rules_at_once`] if its clients cannot write under the old
+//! rules.
 //!
 //! ```
 //! use outvote::unstable::rules::RulesSwitch;
@@ -13,4 +14,4 @@
 //! }
 //! ```
 
-pub use outvote_node::extension::approve_rules;
+pub use outvote_node::extension::{approve_rules, approve_rules_at_once};

@@ -7,6 +7,7 @@ pub use crate::process::{
     status_part_names,
 };
 pub use crate::serving::{
-    Attestation, ClientCall, Connection, SendError, Subject, approve_rules, attest, broadcast, is_reachable,
-    publish_status_part, receive, receive_broadcasts, receive_client_calls, section, signed_changes,
+    Attestation, ClientCall, Connection, SendError, Subject, approve_rules, approve_rules_at_once, attest,
+    broadcast, is_reachable, publish_status_part, receive, receive_broadcasts, receive_client_calls, section,
+    signed_changes,
 };

@@ -1,9 +1,9 @@
-//! A chat whose rules version is behind, because one of its replicas is offline.
+//! A chat whose rules version is behind, because only two of its replicas approve a newer one.
 
 use crate::PROGRAM;
 use outvote::client::untyped::Outcome;
 use outvote::committee::ReplicaId;
-use outvote::{Client, Cluster};
+use outvote::{AppRoutes, Client, Cluster, NodeHandle};
 use outvote_chat::{Access, Chat, ChatOperation, Content, NEWEST_RULES, routes};
 use outvote_chat_client::session::{ChatSession, Frontend};
 use outvote_chat_client::{ErrorKind, Notice};
@@ -46,7 +46,10 @@ async fn write_under_old_rules(home: &HomeDir) {
 }
 
 async fn writes_wait_for_the_upgrade_from(rules: u16) {
-    let builder = Cluster::of(4).initial_rules(rules).without(ReplicaId(3)).routes(routes);
+    // Without the chat's routes, replica 2 never approves the upgrade, as a liar might not.
+    let routes_of =
+        |handle: &NodeHandle| if handle.me() == ReplicaId(2) { AppRoutes::new() } else { routes(handle) };
+    let builder = Cluster::of(4).initial_rules(rules).without(ReplicaId(3)).routes(routes_of);
     let mut cluster = builder.start(|| Chat).await.unwrap();
     let stage = Stage::new(PROGRAM);
     std::fs::create_dir(stage.path("ada")).unwrap();
@@ -81,7 +84,7 @@ async fn writes_wait_for_the_upgrade_from(rules: u16) {
 // G2
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
-async fn an_upgrading_chat_can_be_read_and_gets_the_queued_writes_afterwards() {
+async fn an_upgrading_chat_can_be_read_and_gets_the_queued_writes_once_a_quorum_approves() {
     for rules in [1, NEWEST_RULES - 1] {
         Box::pin(writes_wait_for_the_upgrade_from(rules)).await;
     }

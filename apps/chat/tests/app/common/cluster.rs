@@ -1,6 +1,7 @@
 //! Test fixture: four real replicas that serve the chat, and a minimal HTTP client.
 #![allow(dead_code, unreachable_pub, reason = "each test file uses its own part of this")]
 
+use outvote::AppRoutes;
 use outvote_chat::{Chat, ChatOperation, ChatQuestion, NEWEST_RULES, routes, routes_with_timeout};
 use outvote_sdk::committee::ReplicaId;
 use outvote_sdk::keys::{sign_author, sign_request};
@@ -12,6 +13,7 @@ use outvote_testkit::{raise_open_file_limit, until_async};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -42,17 +44,29 @@ impl Cluster {
         cluster
     }
 
-    /// Like `start`, after running `first` under rules version 1, which holds until the last
-    /// replica starts.
+    /// Like `start`, after running `first` under rules version 1, which holds until a quorum
+    /// approves the newest one.
     pub async fn start_after(first: impl AsyncFnOnce(&Self)) -> Self {
-        let mut cluster = Self::of(outvote::Cluster::of(4).initial_rules(1).without(ReplicaId(3))).await;
+        let mut cluster = Self::start_with_first_rules().await;
         first(&cluster).await;
         cluster.replicas.start_replica(ReplicaId(3)).await.unwrap();
-        // The members agree by themselves that all of them know the newest rules.
+        cluster.stop_replica(2).await;
+        cluster.replicas.start_replica(ReplicaId(2)).await.unwrap();
         for id in 0..4 {
             cluster.get_until(id, "/api/v1/rules", |rules| rules.json()["version"] == NEWEST_RULES).await;
         }
         cluster
+    }
+
+    /// Starts a chat that stays on rules version 1. Replica 3 is offline, and replica 2 runs
+    /// without the chat's routes until it restarts, so it approves no newer rules.
+    pub async fn start_with_first_rules() -> Self {
+        let has_started = AtomicBool::new(false);
+        let builder = outvote::Cluster::of(4).initial_rules(1).without(ReplicaId(3)).routes(move |handle| {
+            let is_old = handle.me() == ReplicaId(2) && !has_started.swap(true, Ordering::Relaxed);
+            if is_old { AppRoutes::new() } else { routes(handle) }
+        });
+        Self::with_routes(builder).await
     }
 
     pub async fn of(builder: outvote::testing::ClusterBuilder) -> Self {

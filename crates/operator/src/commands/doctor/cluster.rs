@@ -137,8 +137,8 @@ fn logic(report: &ClusterStatus, findings: &mut Vec<Finding>) {
 fn rules(report: &ClusterStatus, findings: &mut Vec<Finding>) {
     let Some(rules) = RulesReport::of(report) else { return };
     findings.push(Finding::pass("rules", rules.to_text()));
-    let fix = "its operator must install the newer program and start the replica. Otherwise, the switch \
-         happens a week after a quorum was upgraded, and a replica with an older program then stops";
+    let fix = "its operator must install the newer program and start the replica. The switch happens at \
+         the latest a week after a quorum was upgraded, and a replica with an older program then stops";
     findings.extend(rules.obstacles(report).into_iter().map(|message| Finding::note("rules", message, fix)));
 }
 

@@ -46,5 +46,5 @@ pub(crate) use membership::{MembershipService, PeerConnection, SharedMembership,
 pub use monitoring::clocks;
 pub(crate) use monitoring::poll_members;
 pub(crate) use rules_approvals::RulesTask;
-pub use rules_approvals::approve_rules;
+pub use rules_approvals::{approve_rules, approve_rules_at_once};
 pub(crate) use state::ServingState;

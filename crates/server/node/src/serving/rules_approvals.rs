@@ -14,7 +14,7 @@ use outvote_client::{Client, ClientError, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::rules::{ApprovalCheck, RulesSwitch, is_past_grace_period};
 use outvote_ledger::{Application, Members};
-use outvote_types::{Approval, ReplicaId, Signed};
+use outvote_types::{Approval, ReplicaId, Signed, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -73,6 +73,29 @@ pub async fn approve_rules<F: Future<Output = ()>>(
     switch: &dyn RulesSwitch,
     finish: impl Fn() -> F,
 ) {
+    collect_approvals(handle, switch, Clock::wall, finish).await;
+}
+
+/// G2: like [`approve_rules`], but the switch happens as soon as a quorum has approved. A replica
+/// with an older program then stops.
+///
+/// The approvals are dated 1970, so their grace period is already over. Older programs therefore
+/// find the same switch sufficient, and none of them goes on executing under the old rules.
+pub async fn approve_rules_at_once<F: Future<Output = ()>>(
+    handle: &NodeHandle,
+    switch: &dyn RulesSwitch,
+    finish: impl Fn() -> F,
+) {
+    collect_approvals(handle, switch, || WallTime(0), finish).await;
+}
+
+/// `date` returns the time at which the grace period of this replica's approval begins.
+async fn collect_approvals<F: Future<Output = ()>>(
+    handle: &NodeHandle,
+    switch: &dyn RulesSwitch,
+    date: fn() -> WallTime,
+    finish: impl Fn() -> F,
+) {
     // Restart in each epoch, because approvals are valid for only one epoch and a joining node
     // cannot approve until it is a member.
     loop {
@@ -85,7 +108,7 @@ pub async fn approve_rules<F: Future<Output = ()>>(
             });
             let first = if switch.covers_earlier_versions() { switch.newest() } else { 2 };
             for version in first..=switch.newest() {
-                if let Some(gathering) = ApprovalCollector::new(switch, version, handle) {
+                if let Some(gathering) = ApprovalCollector::new(switch, version, date(), handle) {
                     gathering.run(handle).await;
                 }
             }
@@ -160,9 +183,9 @@ struct ApprovalCollector<'a> {
 }
 
 impl<'a> ApprovalCollector<'a> {
-    fn new(switch: &'a dyn RulesSwitch, version: u16, handle: &NodeHandle) -> Option<Self> {
+    fn new(switch: &'a dyn RulesSwitch, version: u16, date: WallTime, handle: &NodeHandle) -> Option<Self> {
         let committee = &handle.committee().committee;
-        let own = handle.approve(switch.statement(version, committee))?;
+        let own = handle.approve_dated(switch.statement(version, committee), date)?;
         // An application that cannot encode a switch keeps its rules.
         switch.encode(version, committee, vec![own.clone()])?;
         Some(Self {

@@ -12,7 +12,7 @@ use outvote_membership::{ChangeRejection, MembershipChangeRequest};
 use outvote_session::{CommitteeFile, SignedStatement};
 use outvote_types::{
     Answer, Approval, Challenge, Digest, Epoch, MigrationCertificate, PublicKey, ReplicaId, Sequence,
-    SequenceOffset, Signed,
+    SequenceOffset, Signed, WallTime,
 };
 use std::path::Path;
 use std::sync::Arc;
@@ -104,8 +104,13 @@ impl NodeHandle {
     /// member.
     #[must_use]
     pub fn approve(&self, statement: Digest) -> Option<Signed<Approval>> {
+        self.approve_dated(statement, Clock::wall())
+    }
+
+    /// Like [`Self::approve`], with the given time.
+    pub(crate) fn approve_dated(&self, statement: Digest, time: WallTime) -> Option<Signed<Approval>> {
         let identity = self.member()?;
-        let approval = Approval { replica: identity.me, time: Clock::wall(), statement };
+        let approval = Approval { replica: identity.me, time, statement };
         Some(sign_body(&**self.scheme.as_ref()?, &identity.committee.committee.domain(), approval))
     }
 
