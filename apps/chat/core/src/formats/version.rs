@@ -7,7 +7,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_sdk::protocol::WallTime;
 
 /// The newest rules version that this program supports.
-pub const NEWEST_RULES: u16 = 11;
+pub const NEWEST_RULES: u16 = 12;
 
 /// The rules version that is in effect, and the time at which it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -147,5 +147,11 @@ impl Rules {
     /// Returns true if the demo's lobby refuses a copy of its first poll.
     pub(crate) const fn refuses_repeated_demo_poll(self) -> bool {
         self.version >= 11
+    }
+
+    /// Returns true if a removal from the lobby closes the public rooms to which the user was not
+    /// invited, and a ban from it keeps the user from starting new conversations.
+    pub(crate) const fn ends_derived_rights(self) -> bool {
+        self.version >= 12
     }
 }

@@ -1,6 +1,6 @@
 //! The state migrations that run when a new rules version takes effect.
 
-use super::{Outcome, migration_to_11};
+use super::{Outcome, migration_to_11, migration_to_12};
 use crate::formats::{Content, LOBBY, Refusal, composed};
 use crate::keys::{self, NameKind};
 use crate::rules::sponsors;
@@ -22,7 +22,7 @@ pub(super) const NAMES: Scan = Scan { at_once: 4096, most: 100_000 };
 /// the limit are not indexed.
 pub(super) const ENTRIES: Scan = Scan { at_once: 500, most: 1_000_000 };
 /// The scan bounds for invitation links, each of which lists up to 100 guests.
-const LINKS: Scan = Scan { at_once: 500, most: 10_000 };
+pub(super) const LINKS: Scan = Scan { at_once: 500, most: 10_000 };
 /// The number of invited names whose sponsors are recorded. Each writes less than 200 bytes.
 const GUESTS_MAX: usize = 50_000;
 /// The maximum number of bytes that a migration writes. It is below the limit of 16 MiB per
@@ -43,6 +43,7 @@ pub(crate) fn prepare(version: u16, context: &Context, state: &mut Writer<'_, '_
         7 => record_sponsors(state),
         9 => count_link_usage(state),
         11 => migration_to_11::prepare(context, &mut left, state),
+        12 => migration_to_12::prepare(&mut left, state),
         _ => Ok(()),
     }
 }

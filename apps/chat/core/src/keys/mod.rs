@@ -88,6 +88,12 @@
 //! | `L` key(32) | the time of this user's last ban from the lobby, which ended their links |
 //! | `N`, `T`, `U` | see [`users`] |
 //!
+//! Added in rules version 12:
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `I` length(1) room key(32) | empty: this user was invited to this public room |
+//!
 //! New kinds of data get new tags, so existing records never have to move.
 
 pub(crate) mod blobs;
@@ -125,6 +131,7 @@ const DECISION: u8 = b'D';
 const WITHDRAWAL: u8 = b'W';
 const MAY_RETURN: u8 = b'A';
 const LINKS_ENDED: u8 = b'L';
+const INVITED: u8 = b'I';
 
 /// The namespace of a name. Users and rooms have separate namespaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -367,6 +374,10 @@ pub(crate) fn earlier_owner_of(member: &PublicKey) -> Vec<u8> {
 
 pub(crate) fn may_return(room: &str, person: &PublicKey) -> Vec<u8> {
     in_room(MAY_RETURN, room, &person.0)
+}
+
+pub(crate) fn invited(room: &str, person: &PublicKey) -> Vec<u8> {
+    in_room(INVITED, room, &person.0)
 }
 
 pub(crate) fn public_links_ended() -> Vec<u8> {

@@ -40,7 +40,7 @@ pub(super) fn mine(caller: Caller, seen: &[ReadMark], limit: u32, state: Records
     for (key, _) in state.0.prefix(&prefix, ROOMS_MAX) {
         let name = std::str::from_utf8(&key[prefix.len()..]).map_err(|_| Refusal::StateDamaged)?;
         let room = state.room(name)?;
-        // G88: a user who is banned from the lobby stays a member of the other public rooms.
+        // G28, G88: a user who has lost the lobby stays a member of the other public rooms.
         if !state.is_open_to(name, &room, &reader)? {
             continue;
         }

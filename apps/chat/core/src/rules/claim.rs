@@ -65,21 +65,30 @@ pub(super) fn make_only_owner(
     end_links_of_members(rules, room, state)
 }
 
-/// Returns the time of the most recent activity by any of the room's owners.
+/// Returns the time of the most recent activity by any of the room's owners. An owner who cannot
+/// use the room does not count, or nobody could ever moderate it again.
 fn last_seen(room: &LoadedRoom, state: Records<'_>) -> Outcome<WallTime> {
-    let mut seen = room.staff.owners.iter().map(|owner| state.last_seen(owner));
-    seen.try_fold(room.record.created, |last, seen| Ok(last.max(seen?)))
+    let mut last = room.record.created;
+    for owner in &room.staff.owners {
+        if !room.is_closed_to(owner, state)? {
+            last = last.max(state.last_seen(owner)?);
+        }
+    }
+    Ok(last)
 }
 
 /// A claimant's priority, where greater is better: moderators first, then the longest membership.
 type ClaimPriority = (Role, Reverse<WallTime>, Reverse<PublicKey>);
 
-/// Returns a user's priority as a claimant, or `None` if the user is not a member.
+/// Returns a user's priority as a claimant, or `None` unless the user is a member with access.
 fn claim_priority(
     room: &LoadedRoom,
     person: &PublicKey,
     state: Records<'_>,
 ) -> Outcome<Option<ClaimPriority>> {
+    if room.is_closed_to(person, state)? {
+        return Ok(None);
+    }
     let member = state.member(&room.name, person)?;
     Ok(member.map(|member| (room.staff.role(person), Reverse(member.since), Reverse(*person))))
 }

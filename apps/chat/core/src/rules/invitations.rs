@@ -113,8 +113,9 @@ pub(super) fn redeem(
     let Opens::Room { room: opened, .. } = &invitation.opens;
     let mut room = state.read().load_room(opened)?;
     // For an existing member the operation succeeds without effect, even if the link is no longer
-    // valid.
-    if state.read().member(&room.name, &person)?.is_none() {
+    // valid. G28: a member who has lost the room together with the lobby needs the link again.
+    let is_member = state.read().member(&room.name, &person)?.is_some();
+    if !is_member || room.is_closed_to(&person, state.read())? {
         let now = invitation.state(context.time);
         if now != InvitationState::Open {
             return Err(Refusal::InvitationInvalid(now));
@@ -128,7 +129,10 @@ pub(super) fn redeem(
         }
         presence::check_in(context, state)?;
         admit::guest(context, acting, &invitation.opens, name, previous, state)?;
-        room.admit_member(context, &person, state);
+        room.record_invitation(&person, state)?;
+        if !is_member {
+            room.admit_member(context, &person, state);
+        }
         // Public rooms get no notices about users who join or leave.
         if room.record.access == Access::InviteOnly {
             room.note(context, person, Change::Joined, WallTime(0), state)?;

@@ -17,7 +17,11 @@ pub(super) fn apply(context: &Context, typed: &str, member: PublicKey, state: &m
     sealing::check_not_sealed(&room, state.read())?;
     state.read().identity(&member)?.ok_or(Refusal::NoSuchKey(member))?;
     room.check_not_banned(context, &member, state.read())?;
-    // Inviting an existing member succeeds and changes nothing.
+    // A moderator must not keep the room by inviting themselves.
+    if member != context.author {
+        room.record_invitation(&member, state)?;
+    }
+    // Inviting an existing member succeeds without a notice.
     if state.read().member(&room.name, &member)?.is_none() {
         room.admit_member(context, &member, state);
         room.note(context, member, Change::Invited, WallTime(0), state)?;

@@ -7,8 +7,8 @@ use crate::state::Writer;
 use outvote_sdk::protocol::WallTime;
 use outvote_sdk::{Context, PublicKey};
 
-/// G28: ends the user's membership, role and right to return, and invalidates all links to
-/// the room.
+/// G28: ends the user's membership, role, invitation and right to return, and invalidates all links
+/// to the room.
 pub(super) fn apply(
     context: &Context,
     rules: Rules,
@@ -27,6 +27,9 @@ pub(super) fn apply(
     // A user who has left a public room still reads it, and so can be removed too.
     if is_guarded {
         state.save(&keys::may_return(&room.name, &member), &false);
+        if rules.ends_derived_rights() {
+            state.0.delete(&keys::invited(&room.name, &member));
+        }
     }
     room.note(context, member, Change::Removed, WallTime(0), state)?;
     if rules.has_links() {

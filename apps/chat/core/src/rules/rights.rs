@@ -1,14 +1,14 @@
 //! Permission checks for actions in a room.
 
 use super::{LoadedRoom, Outcome};
-use crate::formats::{Access, ChatOperation, LOBBY, Refusal, Role};
+use crate::formats::{Access, ChatOperation, LOBBY, Refusal, Role, direct_name};
 use crate::keys;
 use crate::state::{Records, Writer};
 use outvote_sdk::{Context, PublicKey};
 
 /// G87, G88: checks that the author of an operation may use the public room that it names, and that
-/// a user who is banned from the lobby creates no link. The operation's own rule reports a missing
-/// or private room.
+/// a user who is banned from the lobby creates no link and starts no conversation. The operation's
+/// own rule reports a missing or private room.
 pub(super) fn check_standing(
     context: &Context,
     operation: &ChatOperation,
@@ -25,6 +25,9 @@ pub(super) fn check_standing(
             return Ok(());
         }
         ChatOperation::CreateTicket { .. } => state.check_ban(LOBBY, author)?,
+        _ if state.rules()?.ends_derived_rights() && starts_conversation(author, operation, state)? => {
+            state.check_ban(LOBBY, author)?;
+        }
         _ => {}
     }
     let Some(typed) = operation.room() else { return Ok(()) };
@@ -35,7 +38,35 @@ pub(super) fn check_standing(
     }
 }
 
+/// Returns true if the operation would put another user into a room with its author.
+fn starts_conversation(author: &PublicKey, operation: &ChatOperation, state: Records<'_>) -> Outcome<bool> {
+    Ok(match operation {
+        ChatOperation::Invite { .. } | ChatOperation::Admit { .. } => true,
+        ChatOperation::OpenDirect { person } => {
+            person != author && state.find_room(&direct_name(author, person))?.is_none()
+        }
+        _ => false,
+    })
+}
+
 impl LoadedRoom {
+    /// G28: records that the user's place in a public room does not depend on the lobby.
+    pub(super) fn record_invitation(&self, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
+        if self.name != LOBBY
+            && state.read().rules()?.ends_derived_rights()
+            && self.is_guarded(state.read())?
+        {
+            state.0.put(&keys::invited(&self.name, person), &[]);
+        }
+        Ok(())
+    }
+
+    /// G28, G88: returns true if this public room is closed to the user, who may still be listed as
+    /// one of its members or owners.
+    pub(super) fn is_closed_to(&self, person: &PublicKey, state: Records<'_>) -> Outcome<bool> {
+        Ok(state.rules()?.ends_derived_rights() && !state.is_open_to(&self.name, &self.record, person)?)
+    }
+
     /// G29, G88: fails while the user is banned from this room, or from all public rooms.
     pub(crate) fn check_not_banned(
         &self,

@@ -1,7 +1,7 @@
 //! Decides who may read a room, and who may invite others to a public one.
 //!
-//! A ban from the lobby closes all public rooms, and ends links to any room. Both are checked on
-//! read, because the ban cannot afford to visit all of a user's rooms.
+//! A ban or a removal from the lobby closes public rooms, and ends links. Both are checked on read,
+//! because the operation cannot afford to visit all of a user's rooms.
 
 use super::{Limits, Records, Room, Staff, StoredInvitation};
 use crate::formats::{Access, LOBBY, Opens, Refusal, Role};
@@ -58,11 +58,21 @@ impl Records<'_> {
         }
         self.check_ban(LOBBY, person)?;
         self.check_ban(room, person)?;
-        if self.is_admitted(room, person)? || self.is_admitted(LOBBY, person)? {
+        if (self.is_admitted(room, person)? && !self.has_lapsed(room, person)?)
+            || self.is_admitted(LOBBY, person)?
+        {
             Ok(())
         } else {
             Err(Refusal::LobbyMembersOnly)
         }
+    }
+
+    /// G28: returns true if the user's place in this public room depended on the lobby, from which
+    /// the user has been removed. A user who never was in the lobby can only have been invited.
+    fn has_lapsed(&self, room: &str, person: &PublicKey) -> Outcome<bool> {
+        Ok(self.rules()?.ends_derived_rights()
+            && self.load(&keys::may_return(LOBBY, person))? == Some(false)
+            && self.0.get(&keys::invited(room, person)).is_none())
     }
 
     /// Fails while the user is banned from the room.

@@ -12,7 +12,7 @@ use outvote_sdk::committee::{Committee, salt_with_rules_version};
 use outvote_sdk::protocol::WallTime;
 
 /// Returns a chat with these rules, in which Ada also owns the public rooms `garden` and `pond`.
-fn town(version: u16) -> Town {
+pub(super) fn town(version: u16) -> Town {
     let mut town = Town::with_rules(version);
     for room in ["garden", "pond"] {
         town.create(&person(1), room, Access::Public).unwrap();
@@ -21,7 +21,7 @@ fn town(version: u16) -> Town {
 }
 
 /// Registers a user through Ada's link to a room.
-fn arrive(town: &mut Town, number: u8, room: &str) -> KeyPair {
+pub(super) fn arrive(town: &mut Town, number: u8, room: &str) -> KeyPair {
     let link = town.link(&person(1), room).unwrap();
     town.come_by(&link, &person(number), &format!("user{number}")).unwrap();
     person(number)
@@ -29,7 +29,7 @@ fn arrive(town: &mut Town, number: u8, room: &str) -> KeyPair {
 
 /// Returns the rooms that a user can read, after checking that the room list and the replica's own
 /// look-up agree with that.
-fn readable(town: &Town, who: &KeyPair) -> Vec<String> {
+pub(super) fn readable(town: &Town, who: &KeyPair) -> Vec<String> {
     let list = ChatQuestion::Rooms { as_key: None, after: None, limit: 0 };
     let Ok(ChatAnswer::Rooms { rooms, .. }) = town.ask_as(who, &list) else { panic!("rooms are listed") };
     let listed: Vec<_> = rooms.into_iter().map(|view| view.room).collect();
@@ -105,13 +105,13 @@ fn an_invitation_makes_a_member_who_may_leave_and_return_until_she_is_removed() 
     let link = town.link(&kim, "shed").unwrap();
 
     town.remove(&ada, "lobby", &kim).unwrap();
-    assert_eq!(readable(&town, &kim), ["garden", "shed"]);
+    assert_eq!(readable(&town, &kim), ["garden"]);
     assert_eq!(refused(town.join(&kim, "lobby")), "not-a-member");
     assert_eq!(refused(town.come_by(&link, &person(12), "friend")), "revoked");
     town.leave(&kim, "garden").unwrap();
     town.join(&kim, "garden").unwrap();
     town.remove(&ada, "garden", &kim).unwrap();
-    assert_eq!(readable(&town, &kim), ["shed"]);
+    assert_eq!(readable(&town, &kim), NONE);
 }
 
 // G87

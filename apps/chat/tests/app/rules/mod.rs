@@ -10,6 +10,7 @@ mod blocks;
 mod claims;
 mod content;
 mod decisions;
+mod derived_rights;
 mod directs;
 mod door;
 mod edits;

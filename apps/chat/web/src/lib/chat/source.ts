@@ -16,7 +16,7 @@ import { LOBBY, type Appearance, type Named, type Person, type RoomInfo } from '
 import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** The rules version under which this web app writes. Under earlier ones it only reads. */
-export const CURRENT_RULES = 11;
+export const CURRENT_RULES = 12;
 /** The rules version that introduced access control, encryption and multiple devices. */
 const ACCESS_CONTROL_RULES = 5;
 /** How long a signed query is reused, to avoid signing every read of a busy room. */
