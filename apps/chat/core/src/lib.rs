@@ -47,14 +47,14 @@ mod chat;
 pub use chat::Chat;
 pub use formats::{
     Access, Attachment, BannedPerson, BlobAttachment, BlobRefusal, Change, ChatAnswer, ChatError,
-    ChatOperation, ChatQuestion, Content, EntryView, FIRST_NOTE, GivenApproval, IdentityView, Invitation,
-    InvitationState, InvitationStatus, InvitationView, LOBBY, MAX_BLOB_FILE_BYTES, MAX_CONTENT_BYTES,
-    MAX_EDITS, MAX_FILE_BYTES, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, MAX_MARKS, MAX_NAME_BYTES,
-    MAX_NOTIFIED, MAX_PAGE, MAX_SIGN_BYTES, MAX_TEXT_BYTES, MemberView, MessageView, NEWEST_RULES, Nick,
-    Opens, OwnerView, PIECE_BYTES, PersonInRoom, PersonName, PushLevel, PushSubscription, ReadMark, Refusal,
-    Registration, Reported, Restriction, Role, RoomName, RoomSummary, RoomTitle, RoomView, SignedOperation,
-    Title, composed, direct_name, explain_rejection, is_name, is_shown_as_picture, rules_statement,
-    upgrade_statement,
+    ChatOperation, ChatQuestion, Content, EditTag, EntryView, FIRST_NOTE, GivenApproval, IdentityView,
+    Invitation, InvitationState, InvitationStatus, InvitationView, LOBBY, MAX_BLOB_FILE_BYTES,
+    MAX_CONTENT_BYTES, MAX_EDITS, MAX_FILE_BYTES, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, MAX_MARKS,
+    MAX_NAME_BYTES, MAX_NOTIFIED, MAX_PAGE, MAX_SIGN_BYTES, MAX_TEXT_BYTES, MemberView, MessageView,
+    NEWEST_RULES, Nick, Opens, OwnerView, PIECE_BYTES, PersonInRoom, PersonName, PushLevel, PushSubscription,
+    ReadMark, Refusal, Registration, Reported, Restriction, Role, RoomName, RoomSummary, RoomTitle, RoomView,
+    SignedOperation, Title, composed, direct_name, explain_rejection, is_name, is_shown_as_picture,
+    rules_statement, upgrade_statement,
 };
 pub use formats::{Decision, UserUsage};
 pub use rules::{capacity_statement, owner_link_operation, owner_link_statement};

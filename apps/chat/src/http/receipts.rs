@@ -10,7 +10,7 @@ use axum::http::StatusCode;
 use outvote::replica::ApiError;
 use outvote::unstable::local::last_executed;
 use outvote::{NodeHandle, Route};
-use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, EntryView, is_personal};
+use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, EditTag, EntryView, is_personal};
 use outvote_operator::unstable::web::Gateway;
 use outvote_operator::unstable::web::extract::{QueryString, optional_key};
 use outvote_operator::unstable::web::schema::{key, up_to};
@@ -111,8 +111,8 @@ pub(super) fn is_of_entry(handle: &NodeHandle, receipt: &Receipt, payloads: &[Ve
     payloads.contains(&receipt.operation.payload.0) || !handle.is_private() && !payloads.is_empty()
 }
 
-/// Responds to `StoreMessage::Receipt`. The client supplies the payload, so a deleted message's
-/// author can confirm its text, but nobody can read it again.
+/// Responds to `StoreMessage::Receipt`. The client supplies the payload, so the author of a deleted
+/// or edited message can confirm its original text, but nobody can read it again.
 pub(super) async fn without_payload(gateway: &Gateway, query: Vec<u8>) -> Result<Value, ApiError> {
     let handle = gateway.handle();
     let user = match ChatQuestion::decode(&query) {
@@ -120,7 +120,8 @@ pub(super) async fn without_payload(gateway: &Gateway, query: Vec<u8>) -> Result
         _ => None,
     };
     let (_, entries) = entries_of(handle, query).await?;
-    let entry = entries.first().filter(|entry| !entry.hidden || Some(entry.key) == user);
+    let is_erased = |entry: &EntryView| entry.hidden || EditTag::of(&entry.notify).is_some();
+    let entry = entries.first().filter(|entry| !is_erased(entry) || Some(entry.key) == user);
     let place =
         entry.and_then(|entry| Some((handle.origin().block(Sequence(entry.sequence))?, entry.position)));
     let Some((block, position)) = place else { return Ok(json!({})) };

@@ -21,6 +21,11 @@ impl Device {
         deletion: &Deletion,
     ) -> Result<(), Error> {
         let finish = async {
+            if deletion.is_edit {
+                return Box::pin(self.erase_replaced(session, &deletion.room, deletion.index))
+                    .await
+                    .map(|()| true);
+            }
             let after = Some(deletion.index.wrapping_sub(1));
             let (mut found, ..) = self.reader.stored_entries(&deletion.room, (None, after), 1).await?;
             let Some(message) = found.pop().filter(|entry| entry.index == deletion.index && entry.hidden)
@@ -46,7 +51,7 @@ impl Device {
         finished.map(drop)
     }
 
-    async fn delete_edits(
+    pub(super) async fn delete_edits(
         &self,
         session: &ChatSession,
         room: &str,

@@ -14,6 +14,7 @@ mod decrypt;
 mod deletions;
 mod device;
 mod device_lists;
+mod edits;
 mod encrypt;
 mod invitation;
 mod key_sharing;

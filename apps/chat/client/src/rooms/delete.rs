@@ -21,7 +21,7 @@ impl ChatSession {
             Some(Content::File(attachment)) => Hex::of(&attachment.file),
             _ => Hex::default(),
         };
-        let deletion = Deletion { room: room.into(), index, file, time_us: now_us() };
+        let deletion = Deletion { room: room.into(), index, file, time_us: now_us(), is_edit: false };
         let keyring = self.require_keyring()?;
         // A full disk must not keep the user from deleting.
         keyring.cache(|data| data.deletions.push(deletion.clone()))?;

@@ -4,7 +4,7 @@ use crate::e2ee::HIDDEN_CONTENT;
 use crate::error::Error;
 use crate::session::{Reader, unexpected_response};
 use outvote_chat_core::view::Timeline;
-use outvote_chat_core::{EntryView, MAX_PAGE};
+use outvote_chat_core::{EditTag, EntryView, MAX_PAGE};
 use outvote_sdk::protocol::Sequence;
 
 impl Reader {
@@ -82,6 +82,23 @@ impl Reader {
         let around = (Some(index.saturating_add(1)), index.checked_sub(1));
         let found = self.stored_entries(room, around, 1).await?.0.pop().filter(|entry| entry.index == index);
         found.ok_or_else(|| no_message(index))
+    }
+
+    /// G93: returns the entry whose receipt proves a message's text, as stored and decrypted. That
+    /// is the message itself, unless an edit has erased its text. Returns `None` if that edit is gone.
+    pub async fn proving_entry(
+        &self,
+        room: &str,
+        stored: &EntryView,
+        decrypted: &EntryView,
+    ) -> Result<Option<(EntryView, EntryView)>, Error> {
+        let Some(EditTag(index)) = EditTag::of(&stored.notify) else {
+            return Ok(Some((stored.clone(), decrypted.clone())));
+        };
+        let (mut found, ..) = self.stored_entries(room, (None, Some(index.wrapping_sub(1))), 1).await?;
+        let edit = found.pop().filter(|edit| edit.index == index && edit.key == stored.key && !edit.hidden);
+        let Some(edit) = edit else { return Ok(None) };
+        Ok(self.decrypt(room, vec![edit.clone()]).await?.pop().map(|decrypted| (edit, decrypted)))
     }
 
     /// Fetches an entry and checks that it is a readable message. Replicas do not check this for

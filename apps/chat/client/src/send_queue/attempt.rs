@@ -31,7 +31,9 @@ impl Device {
                 self.post(session, queued, room, BoundedVec::default(), &content, &operation).await
             }
             Op::PostContent { ref room, ref notify, ref content } => {
-                self.post(session, queued, room, notify.clone(), content, &operation).await
+                let sent = self.post(session, queued, room, notify.clone(), content, &operation).await?;
+                self.note_edit(room, content)?;
+                Ok(sent)
             }
             Op::PostBlob { .. } => self.post_blob(session, operation).await,
             Op::CreateRoom { ref room, .. } if self.keyring.is_encrypted(room) => {
@@ -62,8 +64,8 @@ impl Device {
                 let ticket = Op::CreateTicket { key, opens, until, label: String::new() };
                 session.submit(Some(&self.keys), &ticket).await
             }
-            // File pieces and room keys are encrypted before they get here. The other operations
-            // contain only data that the replicas must be able to read.
+            // File pieces, room keys and erased messages are encrypted before they get here. The
+            // others contain only data that the replicas must be able to read.
             Op::PutPiece { .. }
             | Op::RotateKey { .. }
             | Op::ShareKeys { .. }
@@ -73,6 +75,7 @@ impl Device {
             | Op::Leave { .. }
             | Op::Remove { .. }
             | Op::HideMessage { .. }
+            | Op::EraseText { .. }
             | Op::ReserveBlob { .. }
             | Op::DropFile { .. }
             | Op::SetRole { .. }
@@ -268,6 +271,7 @@ fn room_mut(operation: &mut ChatOperation) -> Option<&mut String> {
         | Op::PutPiece { room, .. }
         | Op::DropFile { room, .. }
         | Op::HideMessage { room, .. }
+        | Op::EraseText { room, .. }
         | Op::SetRole { room, .. }
         | Op::Restrict { room, .. }
         | Op::ClaimRoom { room }

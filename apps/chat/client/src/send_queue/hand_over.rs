@@ -69,6 +69,7 @@ fn may_precede_text(operation: &[u8]) -> bool {
             | RequestKeys { .. }
             | ShareKeys { .. }
             | SetEncryptionKey { .. }
+            | ChatOperation::EraseText { .. }
             | ChatOperation::SetProfile { .. }
             | ChatOperation::CertifyPoll { .. })
     )

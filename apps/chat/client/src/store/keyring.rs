@@ -70,7 +70,7 @@ pub(crate) struct KeyringData {
     pub(crate) deletions: Vec<Deletion>,
 }
 
-/// A message that the user has deleted, and whose file and edits may still exist.
+/// A message that the user has deleted or edited, and whose file or earlier texts may still exist.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Deletion {
     pub(crate) room: String,
@@ -79,6 +79,9 @@ pub(crate) struct Deletion {
     pub(crate) file: Hex,
     /// When the user asked for the deletion, in microseconds since the Unix epoch.
     pub(crate) time_us: u64,
+    /// G93: true if an edit is committed, and only the texts before it are to be deleted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_edit: bool,
 }
 
 /// The secret half of one of this device's encryption keys.

@@ -540,6 +540,8 @@ pub enum ChatAnswer {
         /// The time of the last examined entry, or 0 if there was none.
         last_time_us: u64,
     } = 233,
+    /// The original text of an edited message is erased.
+    TextErased {} = 234,
 }
 
 /// The reason why a response could not be parsed as a successful [`ChatAnswer`].

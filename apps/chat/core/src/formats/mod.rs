@@ -17,6 +17,7 @@ mod views;
 // Names and messages.
 mod blob_attachment;
 mod content;
+mod edit_tag;
 mod names;
 mod poll;
 mod profile;
@@ -33,8 +34,8 @@ mod push_subscription;
 mod sealed;
 
 pub use {
-    answer::*, approval::*, blob_attachment::*, content::*, decision::*, devices::*, invitation::*,
-    invitation_state::*, names::*, operation::*, poll::*, profile::*, push_subscription::*, query::*,
-    read_mark::*, refusal::*, sealed::*, signed_operation::*, subject::*, title::*, version::*, views::*,
-    withdrawal::*,
+    answer::*, approval::*, blob_attachment::*, content::*, decision::*, devices::*, edit_tag::*,
+    invitation::*, invitation_state::*, names::*, operation::*, poll::*, profile::*, push_subscription::*,
+    query::*, read_mark::*, refusal::*, sealed::*, signed_operation::*, subject::*, title::*, version::*,
+    views::*, withdrawal::*,
 };

@@ -413,6 +413,18 @@ pub enum ChatOperation {
         /// The poll's index.
         index: u64,
     } = 228,
+    /// Erases the original text of the author's encrypted message, which an edit has replaced.
+    EraseText {
+        /// The room's name.
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
+        room: String,
+        /// The message's index.
+        index: u64,
+        /// The edit's index.
+        edit: u64,
+        /// The message without its original text, encrypted with the same room key as before.
+        content: Blob<MAX_CONTENT_BYTES>,
+    } = 234,
 }
 
 impl ChatOperation {
@@ -476,6 +488,7 @@ impl ChatOperation {
             | Self::Restrict { room, .. }
             | Self::RenameRoom { room, .. }
             | Self::CertifyPoll { room, .. }
+            | Self::EraseText { room, .. }
             | Self::ClaimRoom { room } => Some(room),
         }
     }

@@ -1,6 +1,6 @@
 //! Polls and votes, and the tags by which replicas recognise them in an encrypted room.
 
-use super::{Content, EntryView, Reported, is_name};
+use super::{Content, EditTag, EntryView, Reported, is_name};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_sdk::protocol::{BoundedVec, WallTime, encode};
 use outvote_sdk::{Digest, PublicKey};
@@ -256,7 +256,7 @@ impl PollTag {
     /// Returns true if this key in a list of users to notify is a tag, and so names nobody.
     #[must_use]
     pub fn is_tag(key: &PublicKey) -> bool {
-        key.0.starts_with(POLL_PREFIX) || key.0.starts_with(VOTE_PREFIX)
+        key.0.starts_with(POLL_PREFIX) || key.0.starts_with(VOTE_PREFIX) || EditTag::is_tag(key)
     }
 }
 

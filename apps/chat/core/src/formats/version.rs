@@ -149,6 +149,11 @@ impl Rules {
         self.version >= 11
     }
 
+    /// Returns true if an edit erases the text that it replaces.
+    pub(crate) const fn erases_edited_text(self) -> bool {
+        self.version >= 12
+    }
+
     /// Returns true if a removal from the lobby closes the public rooms to which the user was not
     /// invited, and a ban from it keeps the user from starting new conversations.
     pub(crate) const fn ends_derived_rights(self) -> bool {

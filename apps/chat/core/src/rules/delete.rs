@@ -1,6 +1,6 @@
 //! Deletes a message.
 
-use super::{Outcome, Result, blobs, edit, files, polls, withdraw};
+use super::{Outcome, Result, blobs, edit, erase_text, files, polls, withdraw};
 use crate::formats::{ChatAnswer, Content, FIRST_NOTE, Refusal, Role, Rules};
 use crate::state::Writer;
 use crate::{injected_bugs, keys};
@@ -27,7 +27,10 @@ pub(super) fn apply(
         return Err(Refusal::NoSuchMessage(room.name, index));
     }
     let entry = state.read().entry(&room.name, index)?;
-    if entry.body.content.first().is_some_and(|kind| *kind >= FIRST_NOTE) {
+    if entry.body.content.first().is_some_and(|kind| *kind >= FIRST_NOTE)
+        || (rules.erases_edited_text()
+            && erase_text::is_current_edit(&room.name, index, &entry, state.read())?)
+    {
         return Err(Refusal::NoSuchMessage(room.name, index));
     }
     if entry.message.author != context.author {

@@ -47,6 +47,7 @@ mod delete;
 mod direct;
 pub(crate) mod edit;
 mod encryption_key;
+mod erase_text;
 mod files;
 mod invitations;
 mod invite;
@@ -147,6 +148,9 @@ fn dispatch(
             post::content(context, rules, &room, notify.into_inner(), content.into_inner(), state)
         }
         Op::HideMessage { room, index } => delete::apply(context, rules, &room, index, state),
+        Op::EraseText { room, index, edit, content } => {
+            erase_text::encrypted(context, &room, index, edit, content.into_inner(), state)
+        }
         Op::PutPiece { room, file, size, number, data } => {
             files::put(context, &room, files::Piece { file, size, number, data: &data }, state)
         }

@@ -3,9 +3,9 @@
 //! Replicas only assign each entry its index. Clients decide how a reaction or an edit affects a
 //! message, in [`crate::view::Timeline`].
 
-use super::{LoadedRoom, Result, edit, polls, sealing, withdraw};
+use super::{LoadedRoom, Result, edit, erase_text, polls, sealing, withdraw};
 use crate::formats::{
-    ChatAnswer, Content, EncryptedMessage, FIRST_NOTE, MAX_TEXT_BYTES, PollTag, Refusal, Rules,
+    ChatAnswer, Content, EditTag, EncryptedMessage, FIRST_NOTE, MAX_TEXT_BYTES, PollTag, Refusal, Rules,
 };
 use crate::state::Writer;
 use outvote_sdk::{Context, PublicKey};
@@ -59,6 +59,9 @@ pub(super) fn content(
     {
         if let Some(edited) = edited {
             polls::check_edit(room, edited, state.read())?;
+            if rules.erases_edited_text() {
+                erase_text::unencrypted(room, edited, *index, state)?;
+            }
         }
         if is_tagged {
             polls::on_posted(context, room, *index, state)?;
@@ -76,6 +79,10 @@ pub(super) fn append(
     content: Vec<u8>,
     state: &mut Writer<'_, '_>,
 ) -> Result {
+    // G93: only replicas may mark a message as erased.
+    if rules.erases_edited_text() && notify.iter().any(EditTag::is_tag) {
+        return Err(Refusal::BadOperation("content"));
+    }
     room.admit_writer(context, state)?;
     // G77: an encrypted vote uses its poll's key, however old that is, which `polls` checks.
     let uses_poll_key = rules.binds_votes_to_poll_key()

@@ -74,6 +74,7 @@ pub(super) fn charge_for(operation: &ChatOperation) -> Option<(QuotaKind, usize)
     let what = match operation {
         // A user without quota for text can still undo things, and protect a room.
         Op::HideMessage { .. }
+        | Op::EraseText { .. }
         | Op::DropFile { .. }
         | Op::Leave { .. }
         | Op::Remove { .. }

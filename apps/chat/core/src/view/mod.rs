@@ -1,6 +1,7 @@
 //! Computes what a client displays from the entries that replicas return. The web app implements
 //! the same logic under the same names, and both are tested against `vectors/`.
 
+mod edit;
 mod file_names;
 mod mentions;
 mod order;
@@ -13,6 +14,9 @@ mod tally;
 mod timeline;
 
 pub use crate::formats::{subject_of, targets_another_entry};
+pub use edit::EDITABLE_US;
+#[doc(hidden)]
+pub use edit::{edited_text, with_text};
 pub use file_names::file_name;
 pub use mentions::{after_mention_marks, name_at};
 #[doc(hidden)]
@@ -26,4 +30,4 @@ pub use room_list::RoomList;
 pub use stamp::{MessageId, Stamp};
 #[doc(hidden)]
 pub use tally::tally;
-pub use timeline::{ChangeItem, EDITABLE_US, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline};
+pub use timeline::{ChangeItem, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline};

@@ -1,6 +1,7 @@
 //! A client's list of the user's rooms, most recently active first, with unread counts.
 
-use crate::formats::{Content, EntryView, ReadMark, RoomSummary};
+use super::edit::{edited_text, with_text};
+use crate::formats::{Content, EditTag, EntryView, ReadMark, RoomSummary};
 use outvote_sdk::PublicKey;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -50,6 +51,14 @@ impl RoomList {
             return;
         }
         summary.next_index = entry.index + 1;
+        // G93: the preview keeps no text that an edit has replaced.
+        if let Some(latest) = &mut summary.latest
+            && let Some(content) =
+                edited_text(latest, entry).and_then(|text| with_text(&latest.content, &text))
+        {
+            latest.content = Content::preview(&content);
+            EditTag(entry.index).put_into(&mut latest.notify);
+        }
         let is_named_by_edit =
             entry.notify.contains(&self.me) && Content::edited_index(&entry.content).is_some();
         if entry.hidden || !(entry.is_message() || is_named_by_edit) {

@@ -2,17 +2,16 @@
 //! edits and deletions applied.
 
 use super::MessageId;
+use super::edit::edited_text;
 use super::order::{Link, Positions, sort};
 use crate::formats::{
-    Attachment, BlobAttachment, Change, Content, EntryView, Nick, PollContent, PollTag, Reported, hex_key,
+    Attachment, BlobAttachment, Change, Content, EditTag, EntryView, Nick, PollTag, Reported, hex_key,
     subject_in,
 };
 use outvote_sdk::PublicKey;
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How long after posting a message its author can edit it.
-pub const EDITABLE_US: u64 = 24 * 3600 * 1_000_000;
 /// The maximum length of a reaction's symbol in bytes. Longer symbols are not shown. Unicode's
 /// longest emoji has 35 bytes.
 pub const MAX_SYMBOL_BYTES: usize = 64;
@@ -75,7 +74,7 @@ pub struct MessageItem {
     pub nick: Option<String>,
     /// The current text, after any edits. For a file, it is the caption.
     pub text: String,
-    /// The original text, if the message was edited.
+    /// The original text, if the message was edited and that text is still stored.
     pub first_text: Option<String>,
     /// True if the message was edited.
     pub is_edited: bool,
@@ -342,17 +341,12 @@ impl Timeline {
                 let quoted = link.stamp.as_ref().and_then(|stamp| stamp.quoted);
                 message.reply = reply.or_else(|| self.find(quoted?, entry.index));
                 message.reported = Reported::read(&entry.content);
-                // G78: replicas cannot reject an encrypted edit of a poll.
-                if PollContent::read(&entry.notify, &entry.content).is_none() {
-                    self.edit(&mut message, false);
-                }
             }
             Some(Content::File(file)) => {
                 message.text.clone_from(&file.text);
                 message.reply = file.reply;
                 message.said_us = file.original_time.map(|time| time.0);
                 message.file = Some(file.clone());
-                self.edit(&mut message, true);
             }
             Some(Content::Blob(blob)) => {
                 message.text.clone_from(&blob.text);
@@ -360,10 +354,10 @@ impl Timeline {
                 message.said_us = blob.original_time.map(|time| time.0);
                 message.file = Some(blob.as_attachment());
                 message.blob = Some(blob.clone());
-                self.edit(&mut message, true);
             }
             _ => message.is_unknown = true,
         }
+        self.edit(entry, &mut message);
         message
     }
 
@@ -378,22 +372,19 @@ impl Timeline {
         })
     }
 
-    /// G16: applies the author's edits, of which the last one wins. An edit may empty a file's
-    /// caption, but not a text message.
-    fn edit(&self, message: &mut MessageItem, may_be_empty: bool) {
-        for Line { entry, content, .. } in self.entries_about(message.index) {
-            let is_in_time = entry.time_us <= message.time_us.saturating_add(EDITABLE_US);
-            if let Some(Content::Edit { text, .. }) = content
-                && entry.key == message.key
-                && is_in_time
-                && (may_be_empty || !text.is_empty())
-            {
-                let before = std::mem::replace(&mut message.text, text.clone());
+    /// G16: applies the author's edits of the `original` entry, of which the last one wins.
+    fn edit(&self, original: &EntryView, message: &mut MessageItem) {
+        let is_erased = EditTag::of(&original.notify).is_some();
+        message.is_edited = is_erased;
+        for Line { entry, .. } in self.entries_about(message.index) {
+            let Some(text) = edited_text(original, entry) else { continue };
+            let before = std::mem::replace(&mut message.text, text);
+            if !is_erased {
                 message.first_text.get_or_insert(before);
-                message.is_edited = true;
-                let added: Vec<_> = entry.notify.iter().filter(|key| !message.notify.contains(key)).collect();
-                message.notify.extend(added);
             }
+            message.is_edited = true;
+            let added: Vec<_> = entry.notify.iter().filter(|key| !message.notify.contains(key)).collect();
+            message.notify.extend(added);
         }
     }
 

@@ -69,6 +69,7 @@ impl Export {
         let mut receipts = 0;
         let mut earlier = 0;
         let mut forgotten = 0;
+        let mut edits_deleted = 0;
         let source = OldReceipts::new(&reader, &room);
         while let Some(Page { stored, entries, items, .. }) = pages.next().await? {
             let names = context.room_names();
@@ -82,7 +83,8 @@ impl Export {
                 let Ok(at) = entries.binary_search_by_key(&message.index, |entry| entry.index) else {
                     continue;
                 };
-                if let Some(secret) = reader.secret(&room, &stored[at]) {
+                let proving = reader.proving_entry(&room, &stored[at], &entries[at]).await?;
+                if let Some(secret) = proving.as_ref().and_then(|(stored, _)| reader.secret(&room, stored)) {
                     value["secret"] = hex::encode(secret.0).into();
                 }
                 save_attachment(&reader, &room, &folder, &message, &entries[at], &mut value).await?;
@@ -90,11 +92,14 @@ impl Export {
                 json.append(&format!("{separator}\n{value:#}").replace('\n', "\n    "))?;
                 count += 1;
                 if self.receipts && !entries[at].hidden {
-                    if reader.block(stored[at].sequence).is_none() {
+                    let path = folder.join(format!("receipts/{}.json", message.index));
+                    let Some((stored, entry)) = &proving else {
+                        edits_deleted += 1;
+                        continue;
+                    };
+                    if reader.block(stored.sequence).is_none() {
                         earlier += 1;
-                    } else if save_receipt(&reader, &source, &room, &folder, &stored[at], &entries[at])
-                        .await?
-                    {
+                    } else if save_receipt(&reader, &source, &room, &path, stored, entry).await? {
                         receipts += 1;
                     } else {
                         forgotten += 1;
@@ -113,6 +118,7 @@ impl Export {
         json.finish()?;
         note_missing_receipts(earlier, "an earlier cluster committed them before the chat moved to this one");
         note_missing_receipts(forgotten, "the replicas no longer store blocks that old");
+        note_missing_receipts(edits_deleted, "the edits that have their texts were deleted");
         let value = json!({"folder": folder.to_string_lossy(), "messages": count, "receipts": receipts});
         Ok(CommandOutput::new(value, format!("{} in {}", counted(count, "message"), folder.display())))
     }
@@ -158,7 +164,7 @@ async fn save_receipt(
     reader: &Reader,
     source: &OldReceipts,
     room: &str,
-    folder: &Path,
+    path: &Path,
     stored: &EntryView,
     decrypted: &EntryView,
 ) -> Result<bool, CommandError> {
@@ -167,7 +173,7 @@ async fn save_receipt(
     let Some(receipt) = source.fetch(stored.index, block, stored.position, payloads).await? else {
         return Ok(false);
     };
-    write(&folder.join(format!("receipts/{}.json", stored.index)), receipt.to_json().as_bytes())?;
+    write(path, receipt.to_json().as_bytes())?;
     Ok(true)
 }
 

@@ -71,7 +71,7 @@ pub(crate) struct React {
 
 /// Edits one of your messages, up to a day after you sent it.
 ///
-/// The original text remains visible with `outvote chat show`.
+/// The earlier text is erased, but this cannot erase copies that other people have already made.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat edit lobby 12 'good evening'")]
 pub(crate) struct Edit {
@@ -206,6 +206,12 @@ impl Edit {
             );
         }
         let (answer, _) = context.execute(&edit).await?;
+        if let Err(error) = context.finish_edits().await {
+            let error = CommandError::from(error);
+            let message =
+                format!("message {index} is edited, but its earlier text is not erased yet: {error}");
+            return Err(error.with_message(message));
+        }
         CommandOutput::of(&answer, format!("sent: edited message {index}"))
     }
 }

@@ -24,10 +24,12 @@ use std::path::PathBuf;
 const INDENT: usize = 2;
 const NO_RECEIPT_AFTER_MIGRATION: &str = "this message is from before the chat moved to this cluster, so these replicas have no \
     receipt for it. A receipt that was saved earlier can still be verified with the old committee file";
+const NO_RECEIPT_AFTER_EDIT: &str = "this message has no receipt, because it was edited and the edit was \
+    deleted. To read the message, leave out --receipt";
 const RECEIPT_FORGOTTEN: &str = "this message is too old for a receipt, because the replicas no longer store \
     its block. A receipt that was saved earlier is still valid. To read the message, leave out --receipt";
 
-/// Shows the details of a message: its original text, its reactions and its receipt.
+/// Shows the details of a message: its text, its reactions and its receipt.
 ///
 /// Also shows the message that it replies to, and the people whom it mentions.
 #[derive(Debug, Args)]
@@ -36,8 +38,8 @@ pub(crate) struct Show {
     #[command(flatten)]
     target: MessageArgs,
     /// Saves the message's receipt in this file. A receipt proves offline that the replicas
-    /// committed the message. In an encrypted room, this also prints the secret that decrypts the
-    /// message in the receipt.
+    /// committed the message, or its latest edit. In an encrypted room, this also prints the secret
+    /// that decrypts the message in the receipt.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
 }
@@ -49,12 +51,18 @@ impl Show {
         let room = context.resolve_room(&typed).await?;
         let entry = reader.message(&room, index).await?;
         let stored = reader.stored_entry(&room, index).await?;
+        let (stored, proving) = match reader.proving_entry(&room, &stored, &entry).await? {
+            Some(proving) => proving,
+            None if self.receipt.is_some() => return Err(CommandError::failed(NO_RECEIPT_AFTER_EDIT)),
+            None => (stored, entry.clone()),
+        };
         let secret = reader.secret(&room, &stored).filter(|_| self.receipt.is_some());
-        let receipt = match (reader.block(entry.sequence), &self.receipt) {
+        let receipt = match (reader.block(stored.sequence), &self.receipt) {
             (Some(block), Some(file)) => {
-                let payloads = reader.receipt_payloads(&room, &stored, &entry).await?;
-                let receipt =
-                    OldReceipts::new(&reader, &room).fetch(index, block, entry.position, payloads).await?;
+                let payloads = reader.receipt_payloads(&room, &stored, &proving).await?;
+                let receipt = OldReceipts::new(&reader, &room)
+                    .fetch(stored.index, block, stored.position, payloads)
+                    .await?;
                 let receipt = receipt.ok_or_else(|| CommandError::failed(RECEIPT_FORGOTTEN))?;
                 replace_file(file, receipt.to_json().as_bytes())?;
                 format!("its receipt is in {}{}", file.display(), secret_hint(secret))

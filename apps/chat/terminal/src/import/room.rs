@@ -169,7 +169,15 @@ impl Collector<'_> {
             None => posted.add(nick, text, message.time_us, is_import),
         };
         // A log may contain the original text or the edited one.
-        std::iter::once(&current).chain(&message.first_text).map(add).collect()
+        let mut times: Vec<_> = std::iter::once(&current).chain(&message.first_text).map(add).collect();
+        if message.is_edited && message.first_text.is_none() {
+            match times[0] {
+                MessageTime::Log(time) => times.push(posted.add_erased(nick, time)),
+                // The edit may have removed the time too, which only this directory's record has.
+                _ => drop(deleted.all.insert((message.index, message.time_us))),
+            }
+        }
+        times
     }
 
     /// Takes a part of the room that has none of the imported days, without reading it.

@@ -14,6 +14,9 @@ use std::collections::BTreeMap;
 /// (log)`.
 const LOG_NAME: &str = " (log";
 
+/// Stands for an erased text in the index. No text of a log has a control character in that form.
+const ERASED: &str = "\0";
+
 /// The best known time of a message that is already in the room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageTime {
@@ -66,12 +69,18 @@ impl Posted {
             None if is_import => (MessageTime::Unknown, text),
             None => (MessageTime::Block(LogTime::of_agreed(time_us)), text),
         };
-        self.push(author, text, when)
+        self.push(key(author, text), when)
     }
 
     /// Adds an existing message whose content includes its `original_time`.
     pub fn add_imported(&mut self, author: &str, text: &str, said_us: u64) -> MessageTime {
-        self.push(author, text, MessageTime::Log(LogTime::from_original_time(said_us)))
+        self.push(key(author, text), MessageTime::Log(LogTime::from_original_time(said_us)))
+    }
+
+    /// Adds an imported message whose text was erased. It matches one message with its sender and
+    /// time that matches no other.
+    pub fn add_erased(&mut self, author: &str, time: LogTime) -> MessageTime {
+        self.push(erased_key(author), MessageTime::Log(time))
     }
 
     /// Notes that the room has imported messages at this point, which no log can match.
@@ -79,9 +88,9 @@ impl Posted {
         self.imported += 1;
     }
 
-    fn push(&mut self, author: &str, text: &str, when: MessageTime) -> MessageTime {
+    fn push(&mut self, key: (String, String), when: MessageTime) -> MessageTime {
         self.imported += usize::from(matches!(when, MessageTime::Log(_)));
-        self.lines.entry(key(author, text)).or_default().push(Line { when, imported: self.imported, log: 0 });
+        self.lines.entry(key).or_default().push(Line { when, imported: self.imported, log: 0 });
         when
     }
 
@@ -159,23 +168,27 @@ impl Posted {
     }
 
     fn match_or_add(&mut self, message: &Message, fit: Fit) -> Option<Line> {
-        let log = self.log;
         let time = message.time;
-        let lines = self.lines.entry(key(&message.nick, &message.text)).or_default();
-        // Match each line of the log to the closest unused message in the room.
-        let free = lines.iter_mut().filter(|line| line.log < log);
-        let best = free.filter_map(|line| Some((fit(line.when, time)?, line))).max_by_key(|(fit, _)| *fit);
-        match best {
-            Some((_, line)) => {
-                line.log = log;
-                Some(*line)
-            }
-            None => {
-                self.imported += 1;
-                lines.push(Line { when: MessageTime::Log(time), imported: self.imported, log });
-                None
-            }
+        let key = key(&message.nick, &message.text);
+        let found = self
+            .take_match(&key, time, fit)
+            .or_else(|| self.take_match(&(key.0.clone(), ERASED.into()), time, fit));
+        if found.is_none() {
+            self.imported += 1;
+            let line = Line { when: MessageTime::Log(time), imported: self.imported, log: self.log };
+            self.lines.entry(key).or_default().push(line);
         }
+        found
+    }
+
+    /// Matches a line of the current log to the closest unused message with this key.
+    fn take_match(&mut self, key: &(String, String), time: LogTime, fit: Fit) -> Option<Line> {
+        let log = self.log;
+        let free = self.lines.get_mut(key)?.iter_mut().filter(|line| line.log < log);
+        let (_, line) =
+            free.filter_map(|line| Some((fit(line.when, time)?, line))).max_by_key(|(fit, _)| *fit)?;
+        line.log = log;
+        Some(*line)
     }
 }
 
@@ -207,6 +220,10 @@ fn key(name: &str, text: &str) -> (String, String) {
         composed(without_signs(without_tag(nick_of(without_importer(name))))),
         without_annotations(text.join("\n").trim_end()).into(),
     )
+}
+
+fn erased_key(name: &str) -> (String, String) {
+    (key(name, "").0, ERASED.into())
 }
 
 /// Strips the annotations that `chat history` appends to a text: ` (to message 3)`, ` (edited)`,

@@ -113,7 +113,7 @@ fn replicas_learn_neither_the_title_nor_the_subject_of_a_reply(replicas: &LyingR
     replicas.done("eve", &["import", "chat.txt", "--room", title, "--dry-run"]);
     replicas.done("eve", &["import", "chat.txt", "--room", title]);
     let index = replicas.json("eve", &["history", title])["messages"][0]["index"].as_u64().unwrap();
-    for command in ["reply", "react", "edit"] {
+    for command in ["reply", "react"] {
         replicas.done("eve", &[command, title, &index.to_string(), "yes"]);
     }
     let mistyped = "suprise party";
@@ -122,11 +122,13 @@ fn replicas_learn_neither_the_title_nor_the_subject_of_a_reply(replicas: &LyingR
         assert!(refused.code == 3 && refused.err.contains("no-such-room"), "{refused:?}");
     }
     assert!(!replicas.has_seen(b"prise party") && !replicas.has_seen(b"the cake"));
-    let unchanged = replicas.done("eve", &["edit", title, &index.to_string(), "yes"]).out;
-    assert!(unchanged.contains("already has this text"), "{unchanged}");
     let singles_it_out = |query: &ChatQuestion| matches!(query, ChatQuestion::Entries { before, limit, .. } if *before == Some(index + 1) && *limit < MAX_PAGE);
     assert_eq!(replicas.count_queries(singles_it_out), 0);
     assert_eq!(replicas.count_queries(|query| matches!(query, ChatQuestion::Updates { from: 1.., .. })), 0);
+    // G93: an edit names its message, so that the replicas can erase the earlier text.
+    let edit = || replicas.done("eve", &["edit", title, &index.to_string(), "yes"]).out;
+    assert!(edit().contains("edited") && edit().contains("already has this text"));
+    assert_eq!(replicas.json("eve", &["import", "chat.txt", "--room", title])["posted"], 0);
 }
 
 // G92

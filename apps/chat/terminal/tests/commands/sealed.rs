@@ -219,7 +219,7 @@ fn every_feature_works_in_an_encrypted_room_and_no_replica_stores_plaintext() {
     });
     let shown = friends.done("ada", &["show", "@cy", &report.to_string()]).out;
     assert!(
-        shown.contains("a-complaint") && shown.contains("proven: ben wrote \"first-wording @ada\""),
+        shown.contains("a-complaint") && shown.contains("proven: ben wrote \"second-wording\""),
         "{shown}"
     );
     a_room_is_exported_and_imported(&friends, &all);

@@ -99,7 +99,7 @@ fn users_reply_edit_report_and_are_muted() {
         serde_json::json!({"room": "plans", "index": number.parse::<u64>().unwrap()})
     );
     let text = report["text"].as_str().unwrap();
-    assert!(text.contains("by eve: \"@ben buy watches\"\nsells things"), "{text}");
+    assert!(text.contains("by eve: \"buy clocks (edited)\"\nsells things"), "{text}");
     let nobody = demo.run(&["chat", "report", "@ben", "1", "--as", "ada"]);
     assert!(nobody.code == 2 && nobody.err.contains("nobody to report this to"), "{nobody:?}");
     // The moderator receives no report about himself.
@@ -130,7 +130,7 @@ fn users_reply_edit_report_and_are_muted() {
 /// Checks the details that `show` prints and `history` does not.
 fn all_about(demo: &Demo, number: &str) {
     let shown = demo.done(&["chat", "show", "plans", number]).out;
-    let lines = ["  buy clocks", "original text: @ben buy watches", "\u{1f44e} by ada", "mentions ben"];
+    let lines = ["  buy clocks", "\u{1f44e} by ada", "mentions ben"];
     for line in lines {
         assert!(shown.lines().any(|shown| shown == line), "{line:?}: {shown}");
     }
@@ -138,7 +138,10 @@ fn all_about(demo: &Demo, number: &str) {
     let receipt = [&command[1..6], &["clocks.json"]].concat();
     demo.done(&receipt);
     let proof = ["receipt", "verify", "clocks.json", "--committee", "demo/committee.toml"];
-    assert_eq!(demo.stage.json(&proof)["message"]["text"], "@ben buy watches");
+    assert_eq!(
+        demo.stage.json(&proof)["message"]["text"],
+        format!("(message {number} now reads) buy clocks")
+    );
 }
 
 /// Users with look-alike names are distinguished, also when they are mentioned.

@@ -177,6 +177,7 @@ pub(super) fn deleting_a_message_releases_its_blob_and_editing_does_not() {
         let id = reserve(&mut town, &ben, "attic", 1 << 20).unwrap();
         let index = post(&mut town, &ben, "attic", id).unwrap();
         town.say(&ben, "attic", &Content::Edit { index, text: "a caption".into() }).unwrap();
+        town.say(&ben, "attic", &Content::Edit { index, text: "another".into() }).unwrap();
         town.hide(&ben, "attic", index + 1).unwrap();
         assert_eq!(kept(&town), [KeptBlob::posted(id, 1 << 20)]);
         for _ in 0..2 {

@@ -33,7 +33,7 @@ fn deleting_a_message_also_deletes_its_edits() {
         town.hide(deleter, "lobby", 0).unwrap();
         assert_eq!(
             lobby(&town),
-            ["[0]", "stay", "[1]", "(message 1 now reads) stays", "[1]", "(hid message 0)"]
+            ["[0]", "stays", "[1]", "(message 1 now reads) stays", "[1]", "(hid message 0)"]
         );
     }
 }

@@ -6,10 +6,10 @@ use super::town::{Town, person, text};
 use outvote_chat::{Attachment, ChatOperation, Content, NEWEST_RULES};
 use outvote_sdk::Digest;
 
-const SECRETS: [&str; 7] =
+pub(super) const SECRETS: [&str; 7] =
     ["first text", "second text", "third text", "plan.txt", "its caption", "the file's bytes", "walk.mp4"];
 
-fn stored_secrets(town: &Town) -> Vec<&'static str> {
+pub(super) fn stored_secrets(town: &Town) -> Vec<&'static str> {
     let rows = town.sandbox.read(|state| state.prefix(&[], 100_000));
     let bytes: Vec<u8> = rows.into_iter().flat_map(|(key, value)| [key, value].concat()).collect();
     SECRETS.into_iter().filter(|secret| String::from_utf8_lossy(&bytes).contains(secret)).collect()
@@ -47,7 +47,8 @@ fn no_row_keeps_the_text_edits_files_or_file_names_of_a_deleted_message() {
         }
         let blob = reserve(&mut town, &ben, "lobby", 5).unwrap();
         let with_blob = post(&mut town, &ben, "lobby", blob).unwrap();
-        assert_eq!(stored_secrets(&town), SECRETS);
+        // G93: the edits have already erased two of them.
+        assert_eq!(stored_secrets(&town).len(), if version == 8 { 7 } else { 5 });
 
         for (who, index) in [(&ben, 0), (&ada, 1), (&ben, with_blob)] {
             town.hide(who, "lobby", index).unwrap();

@@ -14,6 +14,7 @@ mod derived_rights;
 mod directs;
 mod door;
 mod edits;
+mod erased_texts;
 mod erasure;
 pub(crate) mod files;
 mod first;

@@ -12,8 +12,10 @@
   const chat = getChat();
 
   let { room, index }: { room: Room; index: number } = $props();
-  let line = $derived(room.entries.at(index));
   let item = $derived(room.entries.item(index));
+  // G93: an edit erases the original text, so the proof is that of the edit.
+  let proven = $derived((item?.kind === 'message' ? item.lastEdit : undefined) ?? index);
+  let line = $derived(room.entries.at(proven));
   let check = $derived(line?.check);
   let isOwn = $derived(item?.key === chat.me);
   let author = $derived(item === undefined ? '' : chat.people.shown(item.key, item.author));
@@ -21,7 +23,7 @@
   // Request the receipt again: even if no replica had it earlier, one may have it now.
   $effect(() => {
     const one = line;
-    untrack(() => one !== undefined && void room.receipt(index));
+    untrack(() => one !== undefined && void room.receipt(one.entry.index));
   });
 </script>
 
@@ -29,12 +31,10 @@
   {#if item?.kind === 'message'}
     <figure>
       <blockquote class="bubble">
-        {#if item.text === ''}{item.file?.name ?? 'Deleted'}{:else}<MessageText
-            text={item.isEdited ? item.firstText : item.text}
-          />{/if}
+        {#if item.text === ''}{item.file?.name ?? 'Deleted'}{:else}<MessageText text={item.text} />{/if}
       </blockquote>
       {#if !isOwn || item.isEdited}<figcaption class="t12 dim">
-          By <bdi>{author}</bdi>{item.isEdited ? '. This is the original text, which was edited later.' : ''}
+          By <bdi>{author}</bdi>{item.isEdited ? '. This is the text of the latest edit.' : ''}
         </figcaption>{/if}
     </figure>
     <ReadBy room={room.name} {item} />
@@ -44,7 +44,7 @@
       verdict={check.verdict}
       receipt={check.receipt}
       person={line?.entry.key ?? ''}
-      line={{ room: room.name, index }}
+      line={{ room: room.name, index: proven }}
       about={describeSignatures(
         check.verdict.committee,
         check.verdict.committers.length,
@@ -57,7 +57,7 @@
     >
       {#snippet more()}
         <dt>Position</dt>
-        <dd>message {index} in this room, entry {line?.entry.position} in its block (a batch of messages)</dd>
+        <dd>message {proven} in this room, entry {line?.entry.position} in its block (a batch of messages)</dd>
       {/snippet}
     </Signatures>
   {:else if check?.kind === 'absent' && check.isEarlier}

@@ -17,7 +17,7 @@ export class DeletedEdits {
     return `${this.#chat.devices.place('edits-to-check')}.`;
   }
 
-  /** Takes a committed request. An edit counts too, because it may have waited past a deletion. */
+  /** Takes a committed request, and notes its message if it is a deletion or an edit. */
   note({ payload, change }: OutgoingRequest, sequence: bigint): void {
     const message = change?.kind === 'edit' ? change : decodeDeletion(payload);
     if (message !== null && this.#chat.encryption.isRoomEncrypted(message.room)) {
@@ -26,14 +26,14 @@ export class DeletedEdits {
     }
   }
 
-  /** Deletes the remaining edits. After a failure, the next call tries again. */
+  /** Erases the remaining edits and replaced texts. After a failure, the next call tries again. */
   readonly follow = coalesced(async () => {
     const { source, sender, isOutside } = this.#chat;
     if (!isOutside && Object.keys(localStorage).some((name) => name.startsWith(this.#prefix))) {
       const parts = await import('../components/lazy.ts').catch(() => null);
-      await parts?.deleteRemainingEdits(source, this.#prefix, async (edit) => {
-        const { kind } = await sender.send({ kind: 'hide-message', ...edit }).end;
-        return kind === 'agreed' || kind === 'rejected';
+      await parts?.deleteRemainingEdits(source, this.#prefix, {
+        submit: async (operation) => ['agreed', 'rejected'].includes((await sender.send(operation).end).kind),
+        seal: (room, id, content) => parts.encryptorOf(this.#chat).sealWithKey(room, id, content),
       });
     }
   });

@@ -7,6 +7,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { formatJson, type Json, toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
 import type { File, FileReference } from '../lib/chat/content.ts';
+import type { Entry } from '../lib/chat/entries.ts';
 import { filePath, messageJson, transcript } from '../lib/chat/export-format.ts';
 import { NAME_REACH } from '../lib/chat/order.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
@@ -65,9 +66,7 @@ export async function exportRoom(chat: Chat, name: string, { title, hasReceipts,
   const access = chat.rooms.info(name)?.access === 'public' && !chat.encryption.isRoomEncrypted(name) ? 'public' : 'invite-only';
   const json = {
     access,
-    messages: messages.map((item) =>
-      messageJson(name, item, room.entries.at(item.index)?.entry, polls.get(item.index), saved.get(item.index)),
-    ),
+    messages: messages.map((item) => messageJson(name, item, entryOf(room, item), polls.get(item.index), saved.get(item.index))),
   };
   const entries = [
     // Only the transcript has the unconfirmed messages, because an import would post them again.
@@ -84,6 +83,13 @@ export async function exportRoom(chat: Chat, name: string, { title, hasReceipts,
     ...leftOut(results, 'poll result'),
   ];
   return missing.length === 0 ? '' : `Saved without ${list(missing)}, which could not be loaded or decrypted yet.`;
+}
+
+/** Returns a message's entry, with the secret for its receipt, which is that of its latest edit. */
+function entryOf(room: Room, { index, lastEdit }: MessageItem): Entry | undefined {
+  const entry = room.entries.at(index)?.entry;
+  const secret = room.entries.at(lastEdit ?? index)?.entry.secret;
+  return entry && { ...entry, ...(secret !== undefined && { secret }) };
 }
 
 async function fetchAll<T>(
@@ -139,7 +145,8 @@ async function downloadBlob(chat: Chat, room: Room, file: FileReference): Promis
 
 /** Fetches receipts by the page, and one by one those that a page lacks. */
 async function receiptsOf(chat: Chat, room: Room, messages: readonly MessageItem[], onProgress: OnProgress) {
-  const entries = messages.flatMap(({ index }) => room.entries.at(index)?.entry ?? []).sort((a, b) => a.index - b.index);
+  const unedited = messages.filter(({ lastEdit }) => lastEdit === undefined);
+  const entries = unedited.flatMap(({ index }) => room.entries.at(index)?.entry ?? []).sort((a, b) => a.index - b.index);
   const receipts = await chat.receipts();
   const all: (ZipEntry | null)[] = [];
   while (all.length < entries.length) {
@@ -149,12 +156,14 @@ async function receiptsOf(chat: Chat, room: Room, messages: readonly MessageItem
       .slice(all.length, all.length + RECEIPTS_PER_PAGE)
       .filter(({ index }) => index < first + RECEIPTS_PER_PAGE);
     const page = await receipts.page(some, await chat.source.receiptPageAccess(room.name, first, RECEIPTS_PER_PAGE));
-    all.push(...(await fetchAll(some, ({ index }) => receiptOf(room, index, page.get(index)))));
+    all.push(...(await fetchAll(some, ({ index }) => receiptOf(room, index, index, page.get(index)))));
   }
-  return all;
+  const edited = messages.filter(({ lastEdit }) => lastEdit !== undefined);
+  return [...all, ...(await fetchAll(edited, ({ index, lastEdit }) => receiptOf(room, index, lastEdit ?? index)))];
 }
 
-async function receiptOf(room: Room, index: number, fromPage: Json | undefined): Promise<ZipEntry | null> {
-  const check = fromPage === undefined ? await room.receipt(index) : { receipt: fromPage };
+/** Returns the receipt of the entry at `proven`, as the file for the message at `index`. */
+async function receiptOf(room: Room, index: number, proven: number, fromPage?: Json): Promise<ZipEntry | null> {
+  const check = fromPage === undefined ? await room.receipt(proven) : { receipt: fromPage };
   return 'receipt' in check ? { name: `receipts/${index}.json`, content: `${formatJson(check.receipt)}\n` } : null;
 }

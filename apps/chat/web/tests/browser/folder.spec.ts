@@ -48,7 +48,8 @@ test('the web app exports the same folder as `chat export`, without deleted cont
     page.waitForEvent('download'),
     page.getByRole('button', { name: 'Export messages and files' }).click(),
   ]);
-  expect(asked).toEqual(['receipt-pages']);
+  // The receipt of the edited message is that of its edit, which no page has.
+  expect(asked).toEqual(['receipt-pages', 'receipts']);
   const archive = readFileSync(await download.path());
   const saved = unzip(archive);
   const folder = join(demo.home, '..', 'pantry');

@@ -182,7 +182,7 @@ test('the edits of a deleted message are deleted, however often the connection f
   const { source, world, put, hide } = encryptedRoom(3_000);
   put(2_000, edit(10, 'edited'));
   put(2_500, edit(10, 'deleted already'));
-  put(2_600, edit(11, 'of a message that stays'));
+  put(2_600, edit(12, 'of a message that stays'));
   [10, 2_500].forEach(hide);
   const notes = { 'due.1': '{"room":"r","index":10}', 'due.2': '{"room":"r","index":11}' };
   const storage = {
@@ -192,7 +192,10 @@ test('the edits of a deleted message are deleted, however often the connection f
   Object.assign(globalThis, { localStorage: Object.setPrototypeOf(notes, storage) });
   const asked: number[] = [];
   const attempt = async (isDeleted: boolean) => {
-    await deleteRemainingEdits(source, 'due.', ({ index }) => (asked.push(index), Promise.resolve(isDeleted)));
+    await deleteRemainingEdits(source, 'due.', {
+      submit: ({ index }) => (asked.push(index), Promise.resolve(isDeleted)),
+      seal: () => assert.fail('only deletions are due'),
+    });
     return Object.keys(notes);
   };
   world.isOffline = true;

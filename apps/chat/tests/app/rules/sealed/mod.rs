@@ -7,6 +7,7 @@ mod forgeries;
 mod admissions;
 mod attacks;
 pub(super) mod blobs_and_push;
+mod erased_texts;
 mod history;
 mod key_requests;
 mod limits;

@@ -74,6 +74,8 @@ export const MAX_WAVEFORM_LEVELS = 256;
 export const FIRST_NOTE = 128;
 /** The kind of the system note that marks where a room's encryption begins. */
 export const SEALING = 132;
+/** The kind of the system note that an encrypted message's original text was erased. */
+export const ERASED = 133;
 export const MESSAGE_ID_BYTES = 16;
 export const MAX_CHOICES = 12;
 const MAX_NAMED = 8;

@@ -56,7 +56,7 @@ export function messageJson(
     ...(item.writtenUs !== undefined && { written_us: item.writtenUs }),
     ...(item.nick !== undefined && { nick: item.nick }),
     text,
-    first_text: item.isEdited ? item.firstText : null,
+    first_text: item.isEdited && item.isErased !== true ? item.firstText : null,
     is_edited: item.isEdited,
     is_deleted: item.isDeleted,
     deleted_by: item.deletedBy,

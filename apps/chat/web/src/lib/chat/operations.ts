@@ -58,6 +58,8 @@ export type Operation =
   | ({ kind: 'set-profile' } & ProfileChange)
   | { kind: 'hide-message' | 'certify-poll'; room: string; index: number }
   | { kind: 'post-content'; room: string; notify: readonly string[]; content: Uint8Array }
+  /** G93: replaces an encrypted message by a copy without the text that `edit` has replaced. */
+  | { kind: 'erase-text'; room: string; index: number; edit: number; content: Uint8Array }
   | { kind: 'reserve-blob'; room: string; digest: Uint8Array; size: number }
   | { kind: 'post-blob'; room: string; notify: readonly string[]; content: Uint8Array; blob: ApprovedBlob }
   | { kind: 'drop-file'; room: string; author: Uint8Array; file: Uint8Array }
@@ -97,6 +99,7 @@ export const NUMBERS: Record<Operation['kind'], number> = {
   'post-blob': 31,
   'set-profile': 227,
   'certify-poll': 228,
+  'erase-text': 234,
 };
 export const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
 const MAX_BYTES = 64 * 1024;
@@ -179,6 +182,9 @@ export function encodeOperation(operation: Operation): Uint8Array {
         writer.fixed(bytesOf(id), BLOB_ID_BYTES);
         writer.list(approvals, (list, { replica, timeUs, signature }) => list.u16(replica).u64(timeUs).fixed(signature, 64));
       }
+      break;
+    case 'erase-text':
+      writer.u64(BigInt(operation.index)).u64(BigInt(operation.edit)).blob(operation.content);
       break;
     case 'reserve-blob':
       writer.fixed(operation.digest, 32).u64(BigInt(operation.size));

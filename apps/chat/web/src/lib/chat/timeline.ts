@@ -4,7 +4,7 @@
  * mirrors the command-line client's `Timeline` and uses the same test vectors.
  */
 
-import { isTag, isTaggedEdit, pollSummary, readPoll, votedPoll } from '../polls/format.ts';
+import { hasEditTag, isTag, isTaggedEdit, pollSummary, readPoll, votedPoll } from '../polls/format.ts';
 import { bareEmoji } from '../text/emoji-comparison.ts';
 import {
   type Changed,
@@ -40,8 +40,12 @@ export type MessageItem = {
   /** For a delayed message, when its author claims to have written it. */
   writtenUs?: number;
   text: string;
-  /** The text before all edits. */
+  /** The text before all edits, unless that is erased. */
   firstText: string;
+  /** G93: set if an edit has erased the original text. */
+  isErased?: true;
+  /** The index of the edit that has the message's text, if it is loaded. */
+  lastEdit?: number;
   isEdited: boolean;
   isDeleted: boolean;
   /** The name of the user who deleted the message, if known. */
@@ -293,7 +297,9 @@ export class Timeline {
       ...(timeUs - writtenUs > DELAYED_US && { writtenUs }),
       text: isDeleted ? '' : text,
       firstText: isDeleted ? '' : firstText,
-      isEdited: !isDeleted && edit !== undefined,
+      ...(hasEditTag(notify) && { isErased: true as const }),
+      ...(edit !== undefined && !isDeleted && { lastEdit: edit.entry.index }),
+      isEdited: !isDeleted && (edit !== undefined || hasEditTag(notify)),
       isDeleted,
       deletedBy: hidden?.entry.author ?? null,
       reply: isDeleted ? null : quoted === null ? body.reply : (this.find(quoted, index) ?? null),

@@ -15,6 +15,8 @@ export const MAX_PLACES = 1_000;
 const prefixOf = (word: string) => toHex(utf8(`outvote ${word}`)).padEnd(48, '0');
 const POLL_PREFIX = prefixOf('poll');
 const VOTE_PREFIX = prefixOf('vote');
+/** G93: replicas tag a message whose original text an edit has erased. */
+const EDIT_PREFIX = prefixOf('edit');
 const tagOf = (prefix: string, number: number) => prefix + toHex(new Writer().u64(BigInt(number)).bytes());
 
 type Tagged = Pick<Entry, 'notify' | 'content'>;
@@ -25,7 +27,8 @@ export const pollTag = ({ deadlineUs }: Poll) => tagOf(POLL_PREFIX, deadlineUs);
 export const voteTag = (poll: number) => tagOf(VOTE_PREFIX, poll);
 
 /** Returns true if this key in a list of users to notify is a tag, and so names nobody. */
-export const isTag = (key: string) => key.startsWith(POLL_PREFIX) || key.startsWith(VOTE_PREFIX);
+export const isTag = (key: string) => [POLL_PREFIX, VOTE_PREFIX, EDIT_PREFIX].some((prefix) => key.startsWith(prefix));
+export const hasEditTag = (notify: readonly string[]) => notify.at(-1)?.startsWith(EDIT_PREFIX) === true;
 
 function numberIn([key]: readonly string[], prefix: string): number | null {
   return key?.startsWith(prefix) ? Number(new Reader(bytesOf(key.slice(prefix.length))).u64()) : null;

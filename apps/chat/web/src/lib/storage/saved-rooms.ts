@@ -6,7 +6,7 @@
  * names contain the device's key, so that signing out deletes them.
  */
 
-import { decodeContent } from '../chat/content.ts';
+import { decodeContent, ERASED } from '../chat/content.ts';
 import type { Entry } from '../chat/entries.ts';
 import type { EntryPage } from '../chat/responses.ts';
 import type { Appearance, RoomInfo } from '../chat/rooms.ts';
@@ -124,7 +124,9 @@ type Rows = { table: Table; wait: <T>(request: IDBRequest<T>) => Promise<T> };
 
 type Source = Pick<ChatSource, 'storedEntries'>;
 
-const isDeletion = ({ content }: Entry) => decodeContent(content).kind === 'hidden';
+/** Returns true for an entry that has erased text from an earlier one. */
+const isErasure = ({ content }: Entry) =>
+  ['hidden', 'edit'].includes(decodeContent(content).kind) || content === ERASED.toString(16);
 
 /** Drops the oldest entries beyond the limits. Other users choose the entries' sizes. */
 function withinLimits({ entries, nextIndex }: EntryPage): EntryPage {
@@ -144,7 +146,7 @@ export async function fetchAdded(source: Source, { name, nextIndex }: RoomInfo, 
   }
   const added = await source.storedEntries(name, { after: saved.nextIndex - 1, limit: SAVED_ENTRIES });
   const isComplete = saved.nextIndex + added.entries.length === added.nextIndex;
-  return isComplete && !added.entries.some(isDeletion)
+  return isComplete && !added.entries.some(isErasure)
     ? withinLimits({ ...added, entries: [...saved.entries, ...added.entries] })
     : null;
 }

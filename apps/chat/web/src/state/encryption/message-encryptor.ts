@@ -117,6 +117,12 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     return seal(key, id, signer, content, random(32));
   }
 
+  /** G93: encrypts with the room key that has this ID, however old. Returns `null` without it. */
+  async sealWithKey(room: string, id: Uint8Array, content: Uint8Array): Promise<Uint8Array | null> {
+    const key = this.#chat.encryption.room(room).keys.get(toHex(id));
+    return key === undefined ? null : seal(key, id, this.#chat.key, content, random(32));
+  }
+
   async isCurrent(written: Written): Promise<boolean> {
     const { room: name, content } = written;
     const room = this.#chat.encryption.room(name);
