@@ -65,7 +65,7 @@ pub use formats::unconfirmed::StoreMessage;
 #[doc(hidden)]
 pub use formats::{
     MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS, Mark, PollChoice, PollContent, PollError, PollTag,
-    ProfileView, Vote, confusable_forms, is_display_name, poll_digest,
+    ProfileView, Vote, confusable_forms, is_display_name, is_visible_name, poll_digest,
 };
 #[doc(hidden)]
 pub use formats::{is_withdrawable, is_withdrawal, withdrawal_index};

@@ -4,11 +4,11 @@ use super::device::Device;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::store::{
-    KeyringData, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, tagged,
+    KeyringData, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, similar_to, tagged,
 };
 use outvote_chat_core::sealed::{KeyHistory, is_random_name};
 use outvote_chat_core::terminal::escape_name;
-use outvote_chat_core::{Access, LOBBY, composed};
+use outvote_chat_core::{Access, LOBBY, Refusal, composed, is_visible_name};
 use outvote_sdk::PublicKey;
 use std::collections::BTreeSet;
 
@@ -63,6 +63,24 @@ impl Device {
             self.reader.notify(&Notice::DuplicateTitle { title, name });
         }
         Ok(())
+    }
+
+    /// G94: checks a title that the user is about to give to an encrypted room. One that looks like
+    /// an unencrypted room's name would make [`Device::find_room`] refuse that name.
+    pub async fn check_new_title(&self, title: &str) -> Result<(), Error> {
+        if !is_visible_name(title) {
+            return Err(Error::from_refusal(&Refusal::BadName(title.into())));
+        }
+        let is_similar = similar_to(title);
+        let mut listed = self.reader.visible_rooms().await?.into_iter().map(|view| view.room);
+        match listed.find(|room| is_similar(room) && !self.keyring.is_encrypted(room)) {
+            Some(room) => Err(Error::invalid_input(format!(
+                "{} is easily confused with the room {}, which is not encrypted. Choose a name that differs more",
+                escape_name(title),
+                escape_name(&room)
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Resolves a local name or title to an encrypted room. Returns `None` if no such room matches.

@@ -41,5 +41,7 @@ pub use preferences::{NotifyLevel, NotifyLevels};
 pub(crate) use queue::{Attempt, QueueDir, QueuedOperation};
 pub(crate) use reply_id::ReplyId;
 pub use room_names::RoomNames;
-pub(crate) use room_names::{TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, tagged};
+pub(crate) use room_names::{
+    TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, similar_to, tagged,
+};
 pub(crate) use uploads::{LockedUpload, UploadRecord, UploadStep, UploadsDir, unreadable_file};

@@ -203,7 +203,7 @@ impl Keyring {
 
 /// Returns a test for the other names that differ from `name` only in case, accents, look-alike
 /// letters or the separators between their words.
-fn similar_to(name: &str) -> impl Fn(&str) -> bool {
+pub(crate) fn similar_to(name: &str) -> impl Fn(&str) -> bool {
     let reduce = |name: &str| skeleton(name).replace([' ', '-', '_'], "");
     let reduced = reduce(name);
     move |other: &str| other != name && reduce(other) == reduced

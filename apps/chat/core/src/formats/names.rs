@@ -28,6 +28,12 @@ pub fn confusable_forms(name: &str) -> [String; 2] {
     [shape, folded_shape]
 }
 
+/// G94: returns true for a valid name that has more than white space and invisible characters.
+#[must_use]
+pub fn is_visible_name(name: &str) -> bool {
+    is_name(name) && !by_shape(name).is_empty()
+}
+
 /// G89: removes each combining dot that only redraws the dot of an `i` or a `j`. UTS 39 keeps it.
 pub(crate) fn without_hidden_dots(form: &str) -> String {
     let mut visible = String::with_capacity(form.len());

@@ -149,6 +149,12 @@ impl Rules {
         self.version >= 11
     }
 
+    /// Returns true if a new name or title must be visible, and a new public room's name must not
+    /// look like another one's.
+    pub(crate) const fn checks_new_names(self) -> bool {
+        self.version >= 12
+    }
+
     /// Returns true if an edit erases the text that it replaces.
     pub(crate) const fn erases_edited_text(self) -> bool {
         self.version >= 12

@@ -5,7 +5,7 @@ use super::Outcome;
 use super::migration::{ENTRIES, LINKS, NAMES, Scan, for_rows, put};
 use crate::formats::{Access, Change, Content, LOBBY, Opens, Refusal};
 use crate::keys::{self, NameKind};
-use crate::state::{Room, StoredInvitation, Writer, entry, record};
+use crate::state::{Room, StoredInvitation, Writer, entry, record, room_forms};
 use outvote_sdk::PublicKey;
 use outvote_sdk::protocol::WallTime;
 use std::collections::BTreeMap;
@@ -24,6 +24,10 @@ pub(super) fn prepare(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<(
     })?;
     if state.read().guards_public_rooms()? {
         record_invitations(&rooms, left, state)?;
+    }
+    // G94: the rooms that already look alike keep their names.
+    for form in rooms.keys().flat_map(|room| room_forms(room)) {
+        put(&form, &[], left, state);
     }
     Ok(())
 }

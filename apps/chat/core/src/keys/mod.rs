@@ -93,6 +93,7 @@
 //! | key | value |
 //! | --- | --- |
 //! | `I` length(1) room key(32) | empty: this user was invited to this public room |
+//! | `R` digest(32) | empty: a public room's name has this confusable form |
 //!
 //! New kinds of data get new tags, so existing records never have to move.
 
@@ -132,6 +133,7 @@ const WITHDRAWAL: u8 = b'W';
 const MAY_RETURN: u8 = b'A';
 const LINKS_ENDED: u8 = b'L';
 const INVITED: u8 = b'I';
+const ROOM_FORM: u8 = b'R';
 
 /// The namespace of a name. Users and rooms have separate namespaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -378,6 +380,10 @@ pub(crate) fn may_return(room: &str, person: &PublicKey) -> Vec<u8> {
 
 pub(crate) fn invited(room: &str, person: &PublicKey) -> Vec<u8> {
     in_room(INVITED, room, &person.0)
+}
+
+pub(crate) fn room_form(form: &str) -> Vec<u8> {
+    key(ROOM_FORM, &[&Digest::of(form.as_bytes()).0])
 }
 
 pub(crate) fn public_links_ended() -> Vec<u8> {

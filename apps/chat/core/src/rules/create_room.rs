@@ -1,6 +1,6 @@
 //! Creates a room.
 
-use super::{LoadedRoom, Result};
+use super::{LoadedRoom, Result, names};
 use crate::formats::{Access, ChatAnswer, LOBBY, Refusal, composed, is_name};
 use crate::keys::NameKind;
 use crate::state::{Room, Staff, Writer};
@@ -9,7 +9,7 @@ use outvote_sdk::Context;
 /// G7: creates a room with an unused name, and makes the author its owner.
 pub(super) fn apply(context: &Context, typed: &str, access: Access, state: &mut Writer<'_, '_>) -> Result {
     let name = composed(typed);
-    if !is_name(typed) || !is_name(&name) {
+    if !is_name(typed) || !is_name(&name) || names::is_invisible(&name, state.read())? {
         return Err(Refusal::BadName(typed.into()));
     }
     if state.read().stored_name(NameKind::Room, &name)?.is_some() {
@@ -25,6 +25,9 @@ pub(super) fn apply(context: &Context, typed: &str, access: Access, state: &mut 
         room.save_staff(state);
         room.admit_member(context, &context.author, state);
         return Ok(ChatAnswer::RoomCreated { room: room.name });
+    }
+    if access == Access::Public {
+        names::reserve_for_room(&name, state)?;
     }
     let record = Room { access, owner: context.author, created: context.time, next_index: 0, members: 0 };
     let staff = Staff { owners: vec![context.author], ..Staff::default() };

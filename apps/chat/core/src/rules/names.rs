@@ -1,10 +1,30 @@
-//! G89: keeps users' names and display names from looking alike.
+//! G89, G94: keeps new names from being invisible, or from looking like others.
 
 use super::Outcome;
-use crate::formats::Refusal;
+use crate::formats::{Refusal, is_visible_name};
 use crate::keys::users as keys;
-use crate::state::{Writer, name_forms};
+use crate::state::{Records, Writer, name_forms, room_forms};
 use outvote_sdk::PublicKey;
+
+/// Returns true if a valid name or title must be refused, because it shows nothing.
+pub(super) fn is_invisible(name: &str, state: Records<'_>) -> Outcome<bool> {
+    Ok(state.rules()?.checks_new_names() && !is_visible_name(name))
+}
+
+/// Reserves the confusable forms of a new public room's name. Private rooms take no part, because a
+/// refusal would reveal their names.
+pub(super) fn reserve_for_room(name: &str, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    if !state.read().rules()?.checks_new_names() {
+        return Ok(());
+    }
+    for form in room_forms(name) {
+        if state.0.get(&form).is_some() {
+            return Err(Refusal::RoomTooSimilar);
+        }
+        state.0.put(&form, &[]);
+    }
+    Ok(())
+}
 
 /// Reserves the confusable forms of a user's new name or display name. Fails if another user has
 /// one of them.

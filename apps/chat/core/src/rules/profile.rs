@@ -104,6 +104,9 @@ fn checked_name(typed: &str, own_name: &str, state: Records<'_>) -> Outcome<Stri
     }
     let name = is_display_name(typed).then(|| composed(typed));
     let name = name.filter(|name| is_display_name(name)).ok_or(Refusal::BadDisplayName)?;
+    if names::is_invisible(&name, state)? {
+        return Err(Refusal::BadDisplayName);
+    }
     match state.stored_name(NameKind::Person, &name)? {
         Some(taken) if taken != own_name => Err(Refusal::DisplayNameTaken),
         _ => Ok(name),

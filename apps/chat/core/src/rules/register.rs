@@ -19,7 +19,7 @@ pub(super) fn apply(context: &Context, typed: &str, state: &mut Writer<'_, '_>) 
 /// decomposed Unicode forms count as the same name.
 pub(super) fn take_name(context: &Context, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     let name = composed(typed);
-    if !is_name(typed) || !is_name(&name) {
+    if !is_name(typed) || !is_name(&name) || names::is_invisible(&name, state.read())? {
         return Err(Refusal::BadName(typed.into()));
     }
     if let Some(identity) = state.read().identity(&context.author)? {

@@ -1,6 +1,6 @@
 //! Sets a room's display title, symbol and colour.
 
-use super::{Result, sealing};
+use super::{Result, names, sealing};
 use crate::formats::{ChatAnswer, Content, MAX_SIGN_BYTES, Refusal, Role, Title, is_name};
 use crate::keys;
 use crate::state::Writer;
@@ -9,7 +9,7 @@ use outvote_sdk::Context;
 /// G11: replaces the title, symbol and colour, and adds a notice. The author must be a moderator or
 /// an owner who is allowed to write.
 pub(super) fn apply(context: &Context, typed: &str, new: Title, state: &mut Writer<'_, '_>) -> Result {
-    if !new.title.is_empty() && !is_name(&new.title) {
+    if !new.title.is_empty() && (!is_name(&new.title) || names::is_invisible(&new.title, state.read())?) {
         return Err(Refusal::BadName(new.title));
     }
     let is_sign = new.sign.is_empty() || (new.sign.len() <= MAX_SIGN_BYTES && is_name(&new.sign));

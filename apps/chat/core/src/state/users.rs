@@ -17,6 +17,11 @@ pub(crate) fn name_forms(name: &str) -> BTreeSet<Vec<u8>> {
     confusable_forms(name).iter().map(|form| keys::name_form(&without_hidden_dots(form))).collect()
 }
 
+/// Returns the key for each confusable form of a public room's name.
+pub(crate) fn room_forms(name: &str) -> BTreeSet<Vec<u8>> {
+    confusable_forms(name).iter().map(|form| crate::keys::room_form(&without_hidden_dots(form))).collect()
+}
+
 /// The public part of a poll.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
 pub(crate) struct StoredPoll {

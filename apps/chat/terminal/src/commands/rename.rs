@@ -56,7 +56,12 @@ fn sign(typed: &str) -> Result<String, String> {
 impl Rename {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let room = context.resolve_room(&self.room).await?;
-        Device::for_session(context).await?.key_state(&room).await?;
+        let device = Device::for_session(context).await?;
+        if device.key_state(&room).await?.is_some()
+            && let Some(title) = self.title.as_ref().filter(|title| !title.is_empty())
+        {
+            device.check_new_title(title).await?;
+        }
         let before = context.reader().await?.titles([room.clone()].into()).await?.remove(&room);
         let before = before.filter(|_| !self.reset).unwrap_or_default();
         let shown = Title {

@@ -251,6 +251,7 @@ async fn private_room_id(context: &CommandContext, typed: &str) -> Result<String
     match sealed.into_iter().chain([typed.into(), title.clone()]).find(exists) {
         Some(room) => Ok(room),
         None => {
+            device.check_new_title(&title).await?;
             Ok(device.keyring().reserve_room(&title, Title { title: title.clone(), ..Title::default() })?)
         }
     }

@@ -147,6 +147,7 @@ pub(super) async fn create_encrypted(context: &CommandContext, room: &str) -> Re
     let room = if keyring.is_being_created(room) {
         room.into()
     } else {
+        Device::for_session(context).await?.check_new_title(&title).await?;
         keyring.reserve_room(&title, Title { title: title.clone(), ..Title::default() })?
     };
     context.execute(&ChatOperation::CreateRoom { room: room.clone(), access: Access::InviteOnly }).await?;

@@ -197,3 +197,19 @@ fn a_public_room_never_catches_a_message_for_an_encrypted_room_with_a_similar_ti
         until("the message is shown", PATIENCE, || Some(public()).filter(|shown| shown.contains("hello")));
     assert!(!shown.contains("the cake"), "{shown}");
 }
+
+// G94
+#[test]
+#[ignore = "slow"]
+fn a_private_room_gets_no_name_that_is_invisible_or_looks_like_a_public_one() {
+    let demo = Demo::shared(PROGRAM);
+    let [ada, attic] = demo.own_names(["ada", "attic"]);
+    demo.register(&[ada]);
+    demo.done(&["chat", "create", attic, "--as", ada]);
+    for (name, reason) in [("Lobby", "confused with the room lobby"), ("\u{200b}", "not a valid name")] {
+        for words in [&["create", name][..], &["rename", attic, name]] {
+            let refused = demo.run(&[&["chat"], words, &["--as", ada]].concat());
+            assert!(refused.code != 0 && refused.err.contains(reason), "{refused:?}");
+        }
+    }
+}

@@ -3,7 +3,7 @@
 use super::profiles::named;
 use super::town::{Town, person, refused};
 use outvote_chat::view::People;
-use outvote_chat::{ChatAnswer, ChatQuestion, NEWEST_RULES, confusable_forms};
+use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, Title, confusable_forms};
 use outvote_sdk::Digest;
 use std::fmt::Write as _;
 
@@ -112,4 +112,41 @@ fn existing_twins_stay_and_are_always_shown_with_tags() {
     let tag = &twin.public_key().to_hex()[..4];
     assert_eq!(people.shown(&twin.public_key(), "\u{430}da"), format!("\u{430}da \u{b7} {tag}"));
     assert_eq!(people.shown(&eve.public_key(), "eve"), "eve");
+}
+
+// G94
+#[test]
+fn a_new_public_room_does_not_look_like_another_one_however_old_that_is() {
+    let mut town = Town::with_rules(11);
+    let ada = person(1);
+    for room in ["news", "News"] {
+        town.create(&ada, room, Access::Public).unwrap();
+    }
+    town.upgrade_through(12..=NEWEST_RULES);
+    town.create(&ada, "garden", Access::Public).unwrap();
+    for room in ["Lobby", "1obby", "NEWS", "gar den", "g\u{430}rden", "garden\u{200b}"] {
+        assert_eq!(refused(town.create(&ada, room, Access::Public)), "name-too-similar", "{room}");
+    }
+    assert_eq!(refused(town.create(&ada, "News", Access::Public)), "room-exists");
+    town.create(&person(2), "Attic", Access::Public).expect("a private room's name is not revealed");
+}
+
+// G94
+#[test]
+fn no_new_name_or_title_is_invisible() {
+    let mut town = Town::new();
+    let ada = person(1);
+    for name in ["\u{200b}", "\u{3164}", "\u{2800} \u{2060}", "\u{ad}\u{fe0f}"] {
+        let shown = Title { title: name.into(), ..Title::default() };
+        for outcome in [
+            town.create(&ada, name, Access::Public),
+            town.create(&ada, name, Access::InviteOnly),
+            town.act(&ada, &ChatOperation::RenameRoom { room: "attic".into(), shown }),
+            town.act(&ada, &super::profiles::named(name)),
+            town.register(&person(20), name),
+        ] {
+            assert_eq!(refused(outcome), "bad-name", "{name:?}");
+        }
+    }
+    town.create(&ada, "\u{2764}\u{fe0f}", Access::Public).unwrap();
 }

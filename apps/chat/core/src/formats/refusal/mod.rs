@@ -30,6 +30,11 @@ pub enum Refusal {
     /// A room with this name already exists.
     #[error("there is a room {room} already: join it, or take another name", room = quoted(.0))]
     RoomExists(String),
+    /// The name looks like that of another public room.
+    #[error(
+        "this name looks like that of another public room: join that one, or choose a name that differs more"
+    )]
+    RoomTooSimilar,
     /// Another user already has this name.
     #[error("the name {name} belongs to another key: take another name", name = quoted(.0))]
     NameTaken(String),
@@ -194,7 +199,7 @@ impl Refusal {
             Self::NoSuchRoom(_) | Self::NotShown(_) => "no-such-room",
             Self::RoomExists(_) => "room-exists",
             Self::NameTaken(_) | Self::DisplayNameTaken => "name-taken",
-            Self::NameTooSimilar => "name-too-similar",
+            Self::NameTooSimilar | Self::RoomTooSimilar => "name-too-similar",
             Self::AlreadyRegistered(_) => "already-registered",
             Self::NotRegistered | Self::NoSuchKey(_) | Self::NoSuchName(_) => "not-registered",
             Self::NotAMember(_) | Self::NoSuchMember(..) | Self::LobbyMembersOnly => "not-a-member",
