@@ -3,10 +3,12 @@
 use super::device::Device;
 use super::key_sharing::DAY_US;
 use crate::error::Error;
-use crate::session::ChatSession;
+use crate::session::{ChatSession, unexpected_response};
 use crate::store::Deletion;
+use outvote_chat_core::import::DeletedImport;
 use outvote_chat_core::view::EDITABLE_US;
 use outvote_chat_core::{ChatOperation, Content, EntryView, MAX_PAGE};
+use outvote_sdk::protocol::{Blob, BoundedVec};
 use outvote_util::clock::now_us;
 
 /// A deletion that has not been committed after this time is taken to be rejected.
@@ -35,12 +37,20 @@ impl Device {
             if self.keyring.is_encrypted(&deletion.room) {
                 self.delete_edits(session, &deletion.room, &message).await?;
             }
-            let Some(file) = deletion.file.read() else { return Ok(true) };
-            let operation =
-                ChatOperation::DropFile { room: deletion.room.clone(), author: message.key, file };
-            match session.submit(None, &operation).await {
-                // The file may have been deleted with another message that had it too.
-                Err(error) if !error.has_code("no-such-file") => Err(error),
+            if let Some(file) = deletion.file.read() {
+                let room = deletion.room.clone();
+                match session.submit(None, &ChatOperation::DropFile { room, author: message.key, file }).await
+                {
+                    // The file may have been deleted with another message that had it too.
+                    Err(error) if !error.has_code("no-such-file") => return Err(error),
+                    _ => {}
+                }
+            }
+            match Box::pin(self.record_deleted_import(session, deletion)).await {
+                // Another member has replaced the room key at the same time.
+                Err(error) if error.has_code("key-outdated") || error.has_code("roster-changed") => Ok(false),
+                // A muted author can delete, but not write.
+                Err(error) if !error.is_rejection() => Err(error),
                 _ => Ok(true),
             }
         };
@@ -49,6 +59,28 @@ impl Device {
             self.keyring.cache(|data| data.deletions.retain(|other| other != deletion))?;
         }
         finished.map(drop)
+    }
+
+    /// G95: tells later imports from any directory that the message was deleted.
+    async fn record_deleted_import(&self, session: &ChatSession, deletion: &Deletion) -> Result<(), Error> {
+        let Some(record) = deletion.import.read::<DeletedImport>() else { return Ok(()) };
+        let room = deletion.room.clone();
+        let content = record.content(deletion.index);
+        let sent = match self.key_state_for_writing(session, &room).await? {
+            Some(state) => {
+                self.post_encrypted(session, &self.make_usable(session, state).await?, &content).await
+            }
+            None => {
+                let content = Blob::new(content).ok_or_else(unexpected_response)?;
+                session
+                    .submit(
+                        None,
+                        &ChatOperation::PostContent { room, notify: BoundedVec::default(), content },
+                    )
+                    .await
+            }
+        };
+        sent.map(drop)
     }
 
     pub(super) async fn delete_edits(

@@ -33,6 +33,7 @@ impl Device {
                     room: room.into(),
                     index,
                     file: Hex::default(),
+                    import: Hex::default(),
                     time_us: now_us(),
                     is_edit: true,
                 };

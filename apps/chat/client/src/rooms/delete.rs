@@ -4,6 +4,7 @@ use crate::e2ee::Device;
 use crate::error::Error;
 use crate::session::ChatSession;
 use crate::store::{Deletion, Hex};
+use outvote_chat_core::import::DeletedImport;
 use outvote_chat_core::{ChatAnswer, ChatOperation, Content, EntryView};
 use outvote_util::clock::now_us;
 
@@ -21,7 +22,8 @@ impl ChatSession {
             Some(Content::File(attachment)) => Hex::of(&attachment.file),
             _ => Hex::default(),
         };
-        let deletion = Deletion { room: room.into(), index, file, time_us: now_us(), is_edit: false };
+        let import = message.and_then(DeletedImport::of).map(|record| Hex::of(&record)).unwrap_or_default();
+        let deletion = Deletion { room: room.into(), index, file, import, time_us: now_us(), is_edit: false };
         let keyring = self.require_keyring()?;
         // A full disk must not keep the user from deleting.
         keyring.cache(|data| data.deletions.push(deletion.clone()))?;

@@ -95,14 +95,21 @@ impl<'r> Pages<'r> {
 
     /// Fetches the entries with these indices, which [`Pages::next`] then returns. Select ranges in
     /// ascending order, and read each to its end. The room is then searched for edits only once.
-    /// Reactions that came after the time for edits may be missing.
+    /// Reactions that came after the time for edits may be missing, unless a message is deleted.
     pub async fn select(&mut self, range: Range<u64>) -> Result<(), Error> {
         self.next = range.start;
         self.end = range.end;
         self.fetch_through(range.end).await?;
         let last = self.ahead.back().and_then(|(stored, _)| stored.last());
         let Some(last_time_us) = last.map(|last| last.time_us) else { return Ok(()) };
-        self.scan_updates(range.start, range.start..u64::MAX, last_time_us.saturating_add(EDITABLE_US)).await
+        // G95: the record of a deletion can come at any time.
+        let has_deleted = self
+            .ahead
+            .iter()
+            .flat_map(|(_, entries)| entries)
+            .any(|entry| entry.hidden && entry.is_message());
+        let until_us = if has_deleted { u64::MAX } else { last_time_us.saturating_add(EDITABLE_US) };
+        self.scan_updates(range.start, range.start..u64::MAX, until_us).await
     }
 
     /// Collects the edits and reactions of `subjects` from the index `from` to the time `until_us`.

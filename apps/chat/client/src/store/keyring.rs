@@ -79,6 +79,9 @@ pub(crate) struct Deletion {
     pub(crate) file: Hex,
     /// When the user asked for the deletion, in microseconds since the Unix epoch.
     pub(crate) time_us: u64,
+    /// G95: the room's record of the deletion, if the message was imported.
+    #[serde(default)]
+    pub(crate) import: Hex,
     /// G93: true if an edit is committed, and only the texts before it are to be deleted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_edit: bool,

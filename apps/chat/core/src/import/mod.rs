@@ -6,11 +6,14 @@
 //! The caller generates and stores those keys. A key is never derived from a nickname, because
 //! anybody who knows the nickname could then compute the key.
 
+mod deleted;
 mod log_time;
 mod message;
 mod plan;
 mod stamp;
 
+#[doc(hidden)]
+pub use deleted::DeletedImport;
 pub use log_time::{LogDay, LogTime};
 pub use message::{LoggedFile, Message};
 pub use plan::{Envelope, ImportPlan, Origin, PlannedBlob, PlannedOperation};

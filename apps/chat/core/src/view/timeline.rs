@@ -8,6 +8,7 @@ use crate::formats::{
     Attachment, BlobAttachment, Change, Content, EditTag, EntryView, Nick, PollTag, Reported, hex_key,
     subject_in,
 };
+use crate::import::DeletedImport;
 use outvote_sdk::PublicKey;
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,6 +83,10 @@ pub struct MessageItem {
     pub is_deleted: bool,
     /// The name of the user who deleted the message, if known.
     pub deleted_by: Option<String>,
+    /// G95: for a deleted message that was imported, the record by which an import recognises it.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub deleted_import: Option<DeletedImport>,
     /// The index of the message to which this one replies.
     pub reply: Option<u64>,
     /// The message that this one reports to a room's moderators.
@@ -313,6 +318,7 @@ impl Timeline {
             is_edited: false,
             is_deleted: entry.hidden,
             deleted_by: None,
+            deleted_import: None,
             reply: None,
             reported: None,
             file: None,
@@ -324,6 +330,9 @@ impl Timeline {
         if let Some(note) = self.entries_about(entry.index).find(|note| is_hiding(note)) {
             message.is_deleted = true;
             message.deleted_by = Some(note.entry.author.clone());
+            let mut by_deleter =
+                self.entries_about(entry.index).filter(|line| line.entry.key == note.entry.key);
+            message.deleted_import = by_deleter.find_map(|line| DeletedImport::read(&line.entry.content));
         }
         if message.is_deleted {
             return message;

@@ -1,6 +1,5 @@
 //! Reads the existing messages of the target room, so that the import can skip duplicates.
 
-use super::deleted_gaps::Gaps;
 use super::room_index::{Part, RoomIndex, Survey};
 use crate::error::CommandError;
 use crate::old_receipts::OldReceipts;
@@ -34,18 +33,15 @@ pub(super) struct Found {
     /// True if users must be invited before they can post.
     pub(super) is_private_room: bool,
     pub(super) deleted: Deleted,
-    pub(super) gaps: Gaps,
 }
 
-/// A room's deleted messages, whose text the replicas conceal.
+/// A room's deleted messages of which it has no record (G95), such as those of earlier releases.
 #[derive(Default)]
 pub(super) struct Deleted {
     /// The index and commit time of each.
     all: BTreeSet<(u64, u64)>,
     /// The index, block and position of those that the importer has posted.
     own: BTreeMap<(u64, u64), (u64, Sequence, u32)>,
-    /// Those that were recognised by their neighbours.
-    pub(super) recognised: BTreeSet<(u64, u64)>,
 }
 
 impl Deleted {
@@ -58,11 +54,7 @@ impl Deleted {
         plan: &mut ImportPlan,
     ) -> Result<Vec<(u64, Sequence, u32)>, CommandError> {
         Importer::skip_deleted(session, room, &mut self.all, plan)?;
-        Ok(self
-            .all
-            .difference(&self.recognised)
-            .filter_map(|message| self.own.get(message).copied())
-            .collect())
+        Ok(self.all.iter().filter_map(|message| self.own.get(message).copied()).collect())
     }
 }
 
@@ -113,7 +105,6 @@ pub(super) async fn read(
             survey.take_entries(&page.stored, &page.entries);
             for item in page.items {
                 let Item::Message(message) = item else { continue };
-                collector.found.gaps.take(&message);
                 let times = collector.take(&message).await;
                 survey.take_message(&message, &times);
             }
@@ -149,6 +140,11 @@ struct Collector<'a> {
 impl Collector<'_> {
     /// Takes the next message, and returns the times with which its texts are compared.
     async fn take(&mut self, message: &MessageItem) -> Vec<MessageTime> {
+        if let Some(record) = &message.deleted_import
+            && let Some(time) = record.time()
+        {
+            return vec![self.found.posted.add_erased(&record.sender, time)];
+        }
         let block = self.reader.block(message.sequence);
         let is_import = self.imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
         let is_shown = message.is_deleted && self.importer.is_none();
@@ -192,7 +188,6 @@ impl Collector<'_> {
         if part.has_imports {
             self.found.posted.skip_imported();
         }
-        self.found.gaps.skip(part.last_request);
     }
 }
 

@@ -92,6 +92,11 @@ fn a_deleted_message_stays_deleted(demo: &Demo) {
     for posted in [1, 0] {
         assert_eq!(import(demo, &["family.txt", "--room", "family"])["posted"], posted);
     }
+    // G95: this message came alone, so no neighbour says anything about it.
+    let index = demo.json(&["chat", "history", "family", "--limit", "1"])["messages"][0]["index"].to_string();
+    demo.done(&["chat", "delete", "family", &index]);
+    fs::remove_dir_all(demo.stage.path("demo/client/import/messages")).unwrap();
+    assert_eq!(import(demo, &["family.txt", "--room", "family"])["posted"], 0);
 }
 
 fn telegram_senders_with_one_name_stay_apart(demo: &Demo) {

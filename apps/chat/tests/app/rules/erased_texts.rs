@@ -2,6 +2,7 @@
 
 use super::erasure::{SECRETS, stored_secrets};
 use super::town::{DAY_US, Town, person, refused, text};
+use outvote_chat::import::DeletedImport;
 use outvote_chat::view::{Item, MessageId, MessageItem, Stamp, Timeline, with_text};
 use outvote_chat::{ChatOperation, Content, EditTag, MAX_NOTIFIED, Nick};
 use outvote_sdk::PublicKey;
@@ -80,4 +81,26 @@ fn the_salt_of_an_erased_text_is_cleared() {
     let stamped = |salt, words| Stamp::new(WallTime(5), salt, &earlier).behind(&text(words));
     assert_eq!(with_text(&stamped([3; 16], "old"), "new"), Some(stamped([0; 16], "new")));
     assert_eq!(with_text(&text("old").encode(), &"x".repeat(18_000)), Some(text("").encode()));
+}
+
+// G95: the web app's tests expect the same bytes.
+#[test]
+fn only_the_deleter_records_an_imported_message_and_without_its_text() {
+    let imported = Content::Text { text: "secret".into(), reply: None, original_time: Some(WallTime(7)) };
+    for (content, expected) in [
+        (Nick("Mia".into()).behind(&imported), "030000004d696101070000000000000000000000"),
+        (text("[log 20:01] secret").encode(), "03000000616461000c0000005b6c6f672032303a30315d20"),
+    ] {
+        let mut town = Town::new();
+        let posting = |content| super::polls::tagged("lobby", &[], content);
+        town.act(&person(1), &posting(content)).unwrap();
+        let record = DeletedImport::of(&town.entries(&town.eve, "lobby").unwrap()[0]).unwrap();
+        assert_eq!(hex::encode(record.content(1)), format!("0201000000000000000000000000{expected}"));
+        assert!(record.time().is_some());
+        town.hide(&person(1), "lobby", 0).unwrap();
+        for (author, shown) in [(2, None), (1, Some(record.clone()))] {
+            town.act(&person(author), &posting(record.content(0))).unwrap();
+            assert_eq!(first_message(&town).deleted_import, shown);
+        }
+    }
 }

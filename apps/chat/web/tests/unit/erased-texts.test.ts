@@ -1,9 +1,9 @@
-/** Tests that the web app erases the text which an encrypted edit has replaced. */
+/** Tests what the web app erases after an encrypted edit, and what it records of a deletion. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bytesOf, concat, toHex, Writer } from 'outvote-client/encoding';
-import { decodeContent, encodeContent, type File, type Text } from '../../src/lib/chat/content.ts';
+import { decodeContent, encodeContent, encodeDeletedImport, type File, type Text } from '../../src/lib/chat/content.ts';
 import { deleteRemainingEdits } from '../../src/lib/chat/deleted-edits.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { Operation } from '../../src/lib/chat/operations.ts';
@@ -47,7 +47,14 @@ async function erasuresAfterEdits(idOfEdit: string): Promise<Operation[]> {
   ] as const;
   const stored = contents.map(([kind, id, plain], index): Entry => {
     const place = { room: 'r', index, sequence: index, position: 0, timeUs: index };
-    return { ...place, author: 'ada', key: 'aa', notify: [], content: kind + id.repeat(FILLER_BYTES) + toHex(plain), isHidden: false };
+    return {
+      ...place,
+      author: 'ada',
+      key: 'aa',
+      notify: [],
+      content: kind + id.repeat(FILLER_BYTES) + toHex(plain),
+      isHidden: false,
+    };
   });
   const storedEntries = (_: string, { before, after = -1, limit }: Range) =>
     Promise.resolve({ entries: stored.slice(after + 1, before).slice(0, limit), nextIndex: stored.length });
@@ -75,4 +82,13 @@ test('an edit deletes the earlier ones, and gives its text to the message only i
       { kind: 'erase-text', room: 'r', index: 0, edit: 2, content },
     ]);
   }
+});
+
+test('the record of a deleted import has the same bytes as in the command-line client, and no text', () => {
+  const record = (message: Text) => toHex(encodeDeletedImport(1, 'ada', message) ?? new Uint8Array());
+  const start = '0201000000000000000000000000';
+  assert.equal(record({ ...TEXT, nick: 'Mia' }), `${start}030000004d696101070000000000000000000000`);
+  const stamped = { ...TEXT, text: '[log 20:01] secret', originalTimeUs: null };
+  assert.equal(record(stamped), `${start}03000000616461000c0000005b6c6f672032303a30315d20`);
+  assert.equal(record({ ...TEXT, originalTimeUs: null }), '');
 });

@@ -281,6 +281,23 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
   }
 }
 
+/** G95: encodes the record of a deleted message, or returns `null` unless that was imported. */
+export function encodeDeletedImport(index: number, author: string, message: Content): Uint8Array | null {
+  if (message.kind !== 'text' && message.kind !== 'file') {
+    return null;
+  }
+  const stamp = message.originalTimeUs === null ? /^\[log [\w :-]{1,32}\] /.exec(message.text)?.[0] : '';
+  if (stamp === undefined) {
+    return null;
+  }
+  const writer = new Writer().u8(2).u64(BigInt(index)).string('').bool(false);
+  return writer
+    .string(message.nick ?? author)
+    .option(message.originalTimeUs, (to, timeUs) => to.u64(BigInt(timeUs)))
+    .string(stamp)
+    .bytes();
+}
+
 /**
  * Encodes plain text as content, as replicas do for messages from before structured content
  * existed.
