@@ -79,6 +79,7 @@ const fn is_personal_operation(operation: &ChatOperation) -> bool {
             | ChatOperation::Approve { .. }
             | ChatOperation::SetProfile { .. }
             | ChatOperation::CertifyPoll { .. }
+            | ChatOperation::ReplaceRoom { .. }
     )
 }
 

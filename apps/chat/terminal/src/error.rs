@@ -16,6 +16,9 @@ use std::path::Path;
 pub(crate) const REPLACE_ROOM_HINT: &str =
     "To create a new room with the same members, run `outvote chat recreate ROOM`";
 
+const ROOM_REPLACED_HINT: &str = "`outvote chat rooms` lists the new room. To keep writing in the old one, which \
+    all its members still read, run `outvote chat accept ROOM`";
+
 pub(crate) const SUCCESSOR_HINT: &str = "To do that, run `outvote join LINK` for this directory";
 
 /// The failure of a chat command.
@@ -117,7 +120,8 @@ impl From<Error> for CommandError {
     fn from(error: Error) -> Self {
         let kind = error.kind();
         let message = error.to_string();
-        let hint = error.remedy().and_then(hint);
+        let is_replaced = error.rejection_code() == Some("room-replaced");
+        let hint = if is_replaced { Some(ROOM_REPLACED_HINT.into()) } else { error.remedy().and_then(hint) };
         let rejection = error.rejection_code().zip(error.rejection_reason());
         let rejection = rejection.map(|(code, reason)| (code.to_owned(), reason.to_owned()));
         let error = match (error.into_source(), kind) {

@@ -233,13 +233,18 @@ impl ChatClient {
     /// device of the user has verified, because lying replicas could have invented the room. `room`
     /// is as for [`ChatClient::send`].
     ///
+    /// This also lets the user write again in a room that an owner has recreated, after a message
+    /// has failed with the code `room-replaced`.
+    ///
     /// # Errors
     /// Fails if too few replicas respond, or if the room contradicts what another device verified.
     ///
     /// [`Remedy::AcceptRoom`]: crate::Remedy::AcceptRoom
     pub async fn accept_room(&self, room: &str) -> Result<(), Error> {
         let session = &self.handle.session;
-        Device::for_session(session).await?.accept_room(&session.resolve_room(room).await?).await
+        let room = session.resolve_room(room).await?;
+        Device::for_session(session).await?.accept_room(&room).await?;
+        session.stay_in_room(&room).await
     }
 
     /// Returns the stream of incoming messages and votes, which continues where the previous run

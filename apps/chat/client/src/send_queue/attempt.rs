@@ -76,6 +76,8 @@ impl Device {
             | Op::Remove { .. }
             | Op::HideMessage { .. }
             | Op::EraseText { .. }
+            | Op::ReplaceRoom { .. }
+            | Op::StayInRoom { .. }
             | Op::ReserveBlob { .. }
             | Op::DropFile { .. }
             | Op::SetRole { .. }
@@ -272,6 +274,8 @@ fn room_mut(operation: &mut ChatOperation) -> Option<&mut String> {
         | Op::DropFile { room, .. }
         | Op::HideMessage { room, .. }
         | Op::EraseText { room, .. }
+        | Op::ReplaceRoom { room, .. }
+        | Op::StayInRoom { room }
         | Op::SetRole { room, .. }
         | Op::Restrict { room, .. }
         | Op::ClaimRoom { room }

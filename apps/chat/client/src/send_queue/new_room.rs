@@ -1,4 +1,5 @@
-//! Creates an encrypted room with many members, who all start with the same room key.
+//! Creates an encrypted room with many members, who all start with the same room key, and lets a
+//! member stay in the room that it replaces.
 
 use super::retry::{Persistence, RETRY_DELAY, is_temporary, retry};
 use crate::e2ee::Device;
@@ -27,6 +28,15 @@ impl ChatSession {
         }
         let rotated = self.with_deadline(Box::pin(self.send_in_turn(&queue, rotation))).await;
         admitted.and(rotated.map(drop))
+    }
+
+    /// G96: lets the user write again in an encrypted room that an owner has replaced.
+    pub async fn stay_in_room(&self, room: &str) -> Result<(), Error> {
+        let state = Device::for_session(self).await?.key_state(room).await?;
+        if state.is_some_and(|state| state.seal.is_outdated) {
+            self.send(&ChatOperation::StayInRoom { room: room.into() }).await?;
+        }
+        Ok(())
     }
 
     /// G51: admissions need no usable key, so they can all name the same rotation.

@@ -542,6 +542,10 @@ pub enum ChatAnswer {
     } = 233,
     /// The original text of an edited message is erased.
     TextErased {} = 234,
+    /// The room was replaced by another one.
+    RoomReplaced {} = 235,
+    /// The user may write in the room, although it was replaced.
+    StayedInRoom {} = 236,
 }
 
 /// The reason why a response could not be parsed as a successful [`ChatAnswer`].

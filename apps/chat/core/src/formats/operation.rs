@@ -425,6 +425,22 @@ pub enum ChatOperation {
         /// The message without its original text, encrypted with the same room key as before.
         content: Blob<MAX_CONTENT_BYTES>,
     } = 234,
+    /// Declares that one encrypted room continues in another. The author must own both. The members
+    /// of the new room cannot write in the old one until they submit `StayInRoom`.
+    ReplaceRoom {
+        /// The old room's name.
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
+        room: String,
+        /// The new room's name.
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
+        successor: String,
+    } = 235,
+    /// Lets the author write again in a room that was replaced.
+    StayInRoom {
+        /// The old room's name.
+        #[borsh(deserialize_with = "outvote_sdk::unstable::encoding::text")]
+        room: String,
+    } = 236,
 }
 
 impl ChatOperation {
@@ -489,6 +505,8 @@ impl ChatOperation {
             | Self::RenameRoom { room, .. }
             | Self::CertifyPoll { room, .. }
             | Self::EraseText { room, .. }
+            | Self::ReplaceRoom { room, .. }
+            | Self::StayInRoom { room }
             | Self::ClaimRoom { room } => Some(room),
         }
     }

@@ -155,6 +155,11 @@ impl Rules {
         self.version >= 12
     }
 
+    /// Returns true if an owner can replace an encrypted room by another one.
+    pub(crate) const fn replaces_rooms(self) -> bool {
+        self.version >= 12
+    }
+
     /// Returns true if an edit erases the text that it replaces.
     pub(crate) const fn erases_edited_text(self) -> bool {
         self.version >= 12

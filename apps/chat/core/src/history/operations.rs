@@ -44,6 +44,6 @@ const fn introduced_in(operation: &Op) -> u16 {
         Op::SetPush { .. } | Op::ReserveBlob { .. } | Op::PostBlob { .. } | Op::SetCapacity { .. } => 6,
         Op::Approve { .. } => 7,
         Op::SetProfile { .. } | Op::CertifyPoll { .. } => 10,
-        Op::EraseText { .. } => 12,
+        Op::EraseText { .. } | Op::ReplaceRoom { .. } | Op::StayInRoom { .. } => 12,
     }
 }

@@ -94,6 +94,7 @@
 //! | --- | --- |
 //! | `I` length(1) room key(32) | empty: this user was invited to this public room |
 //! | `R` digest(32) | empty: a public room's name has this confusable form |
+//! | `M` length(1) room key(32) | empty: an owner has moved this member to a new room |
 //!
 //! New kinds of data get new tags, so existing records never have to move.
 
@@ -133,6 +134,7 @@ const WITHDRAWAL: u8 = b'W';
 const MAY_RETURN: u8 = b'A';
 const LINKS_ENDED: u8 = b'L';
 const INVITED: u8 = b'I';
+const MOVED: u8 = b'M';
 const ROOM_FORM: u8 = b'R';
 
 /// The namespace of a name. Users and rooms have separate namespaces.
@@ -384,6 +386,10 @@ pub(crate) fn invited(room: &str, person: &PublicKey) -> Vec<u8> {
 
 pub(crate) fn room_form(form: &str) -> Vec<u8> {
     key(ROOM_FORM, &[&Digest::of(form.as_bytes()).0])
+}
+
+pub(crate) fn moved(room: &str, person: &PublicKey) -> Vec<u8> {
+    in_room(MOVED, room, &person.0)
 }
 
 pub(crate) fn public_links_ended() -> Vec<u8> {

@@ -67,11 +67,13 @@ fn seals(caller: Caller, rooms: Vec<String>, state: Records<'_>) -> Result {
             Err(other) => return Err(other),
         };
         let Some(head) = state.head(&name)? else { continue };
+        // G96: a client then encrypts nothing before a rotation, which fails with the reason.
+        let was_moved = member.map_or(Ok(false), |member| state.was_moved_from(&name, &member))?;
         seals.push(EncryptionStatus {
             room,
             number: head.number,
             id: head.id,
-            is_outdated: head.is_outdated(state.rules()?, now),
+            is_outdated: was_moved || head.is_outdated(state.rules()?, now),
             until_us: head.until().0,
             since: head.since,
             first_key: member.map_or(Ok(0), |member| state.first_key(&name, &member))?,

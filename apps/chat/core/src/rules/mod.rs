@@ -63,6 +63,7 @@ mod push;
 mod register;
 mod remove;
 mod rename;
+mod replace_room;
 mod roles;
 mod rotate;
 mod set_devices;
@@ -140,6 +141,8 @@ fn dispatch(
         Op::Register { name } => register::apply(context, &name, state),
         Op::CreateRoom { room, access } => create_room::apply(context, &room, access, state),
         Op::RenameRoom { room, shown } => rename::apply(context, &room, shown, state),
+        Op::ReplaceRoom { room, successor } => replace_room::apply(context, &room, &successor, state),
+        Op::StayInRoom { room } => replace_room::stay(context, &room, state),
         Op::OpenDirect { person } => direct::apply(context, person, state),
         Op::Join { room } => join::apply(context, &room, state),
         Op::Leave { room } => leave::apply(context, rules, &room, state),

@@ -91,6 +91,9 @@ impl LoadedRoom {
             return Err(Refusal::Muted(self.name.clone(), muted_until));
         }
         if state.read().member(&self.name, author)?.is_some() {
+            if self.record.access == Access::InviteOnly && state.read().was_moved_from(&self.name, author)? {
+                return Err(Refusal::RoomReplaced);
+            }
             // Repair the user-to-room index, since the migration to rules version 2 may have hit
             // its limit before this membership.
             let listed = keys::room_of(author, &self.name);

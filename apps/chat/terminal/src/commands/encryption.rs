@@ -7,7 +7,7 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::sealed::RosterEntry;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::{Access, ChatAnswer, ChatQuestion, Title};
+use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title};
 use outvote_chat_client::e2ee::Device;
 use serde_json::json;
 
@@ -34,10 +34,11 @@ pub(crate) struct SafetyNumber {
     room: String,
 }
 
-/// Lets a linked or recovered device write in a room that your other devices have not verified.
+/// Lets you write in a room that was recreated, or that your other devices have not verified.
 ///
-/// Such a room could have been invented by lying replicas. First compare the output of
-/// `outvote chat safety-number ROOM` with another member, in person or by phone.
+/// The people who were left out of a recreated room still read the old one. A room that only a
+/// linked or recovered device knows could have been invented by lying replicas, so first compare
+/// the output of `outvote chat safety-number ROOM` with another member, in person or by phone.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat accept plans")]
 pub(crate) struct Accept {
@@ -48,7 +49,8 @@ pub(crate) struct Accept {
 /// Creates a new encrypted room with the same title and members as an existing one.
 ///
 /// No messages are copied. Use this if the replicas lie about who is in a room, or if you cannot
-/// remove somebody from it.
+/// remove somebody from it. If you own the old room, nobody in the new one can write there by
+/// mistake.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat recreate plans --without mallory")]
 pub(crate) struct Recreate {
@@ -145,6 +147,7 @@ impl Accept {
             return Err(not_encrypted(&self.room));
         }
         device.accept_room(&room).await?;
+        context.stay_in_room(&room).await?;
         let entries = device.verified_members(&room).await?;
         let mut text = format!("this device can now write in {}", escape_name(&self.room));
         if !entries.is_empty() {
@@ -184,11 +187,18 @@ impl Recreate {
         let room = keyring.reserve_room(&name, title)?;
         let people: Vec<_> = entries.iter().map(|entry| entry.person).collect();
         context.create_encrypted_room(&room, &people).await?;
+        let replace = ChatOperation::ReplaceRoom { room: old.clone(), successor: room.clone() };
+        let outcome = match context.send(&replace).await {
+            Ok(_) => "The new room's members cannot write there unless they run `outvote chat accept`",
+            Err(error) if error.is_rejection() => {
+                "It stays open for all its members, because only an owner can close it, so tell the others to switch"
+            }
+            Err(error) => return Err(error.into()),
+        };
         let members =
             if entries.is_empty() { "you alone".into() } else { format!("you and {}", names(&entries)) };
         let text = format!(
-            "{room} continues in a new room, with {members}. The old room is now called {} on this device. It stays open for all its \
-             members, so tell the others to switch",
+            "{room} continues in a new room, with {members}. The old room is now called {} on this device. {outcome}",
             escape_name(&context.room_names().of(&old))
         );
         Ok(CommandOutput::new(json!({"kind": "room-created", "room": room}), text))

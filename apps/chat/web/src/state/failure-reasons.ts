@@ -14,3 +14,6 @@ const REASONS: Record<string, string> = {
 /** Returns the end of a sentence, or `''` if the request's state has no reason. */
 export const reasonOf = ({ state }: OutgoingRequest) =>
   (state.kind === 'rejected' ? REASONS[state.code] : undefined) ?? ('reason' in state ? state.reason : '');
+
+/** G96: returns true if the request failed because an owner has recreated its room. */
+export const isRoomReplaced = (request: OutgoingRequest) => reasonOf(request).includes('has replaced this room');

@@ -13,5 +13,6 @@ mod key_requests;
 mod limits;
 mod model;
 mod polls_and_profiles;
+mod replaced_rooms;
 mod replicas;
 mod vectors;

@@ -6,7 +6,7 @@
   import { withdrawalIndex } from '../../lib/chat/withdrawal.ts';
   import { escapeName } from '../../lib/text/escape.ts';
   import { getChat } from '../../state/context.ts';
-  import { reasonOf } from '../../state/failure-reasons.ts';
+  import { isRoomReplaced, reasonOf } from '../../state/failure-reasons.ts';
   import type { OutgoingRequest } from '../../state/outgoing-request.ts';
   import type { Room } from '../../state/room.svelte.ts';
   import type { WaitingRow } from '../../state/unconfirmed/waiting-row.ts';
@@ -62,6 +62,14 @@
     room.composer.putBack(row.text);
     dismiss();
   }
+
+  /** G96: the text returns to the composer, so that the user decides again whether to send it. */
+  async function stay() {
+    const { kind } = await chat.sender.send({ kind: 'stay-in-room', room: room.name }).end;
+    if (kind === 'agreed') {
+      edit();
+    }
+  }
 </script>
 
 {#if one === null}
@@ -73,6 +81,7 @@
   <button class="link" onclick={dismiss}>Remove</button>
 {:else if one.isOver}
   {one.state.kind === 'lost' ? 'Not confirmed' : 'Not sent'}: {escapeName(reasonOf(one))}.
+  {#if isRoomReplaced(one)}<button class="link" onclick={stay}>Keep using this room</button>{/if}
   {#if room.isClosed}
     <button class="link" onclick={async () => (isCopied = await copy(row.text))}>{isCopied ? 'Copied' : 'Copy'}</button>
   {:else if row.poll === undefined}

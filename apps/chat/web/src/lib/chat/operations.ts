@@ -25,7 +25,9 @@ export type Operation =
   | { kind: 'register'; name: string }
   | EncryptionOperation
   | { kind: 'create-room'; room: string; access: Access }
-  | { kind: 'join' | 'leave' | 'claim-room'; room: string }
+  | { kind: 'join' | 'leave' | 'claim-room' | 'stay-in-room'; room: string }
+  /** G96: the members of `successor` cannot write in `room` until they choose to stay there. */
+  | { kind: 'replace-room'; room: string; successor: string }
   | { kind: 'invite' | 'remove'; room: string; member: Uint8Array }
   /** Posts plain text. An outbox may still hold this operation. */
   | { kind: 'post'; room: string; text: string }
@@ -100,6 +102,8 @@ export const NUMBERS: Record<Operation['kind'], number> = {
   'set-profile': 227,
   'certify-poll': 228,
   'erase-text': 234,
+  'replace-room': 235,
+  'stay-in-room': 236,
 };
 export const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
 const MAX_BYTES = 64 * 1024;
@@ -182,6 +186,9 @@ export function encodeOperation(operation: Operation): Uint8Array {
         writer.fixed(bytesOf(id), BLOB_ID_BYTES);
         writer.list(approvals, (list, { replica, timeUs, signature }) => list.u16(replica).u64(timeUs).fixed(signature, 64));
       }
+      break;
+    case 'replace-room':
+      writer.string(operation.successor);
       break;
     case 'erase-text':
       writer.u64(BigInt(operation.index)).u64(BigInt(operation.edit)).blob(operation.content);
