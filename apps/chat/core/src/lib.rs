@@ -64,8 +64,8 @@ pub use rules::{capacity_statement, owner_link_operation, owner_link_statement};
 pub use formats::unconfirmed::StoreMessage;
 #[doc(hidden)]
 pub use formats::{
-    MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS, Mark, PollChoice, PollContent, PollError, PollTag,
-    ProfileView, Vote, confusable_forms, is_display_name, is_visible_name, poll_digest,
+    MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS, Mark, OLD_POLL_ENDING, PollChoice, PollContent,
+    PollError, PollTag, ProfileView, Vote, confusable_forms, is_display_name, is_visible_name, poll_digest,
 };
 #[doc(hidden)]
 pub use formats::{is_withdrawable, is_withdrawal, withdrawal_index};

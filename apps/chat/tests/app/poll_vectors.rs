@@ -2,13 +2,13 @@
 //! app's tests read the same vectors.
 
 use crate::common::hex;
-use crate::rules::polls::lift;
+use crate::rules::polls::{encode_as_released, lift};
 use crate::rules::town::person;
 use crate::views::{entry, kept};
 use outvote_chat::view::{Item, Timeline, tally};
 use outvote_chat::{
-    Change, ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, Mark, PollChoice, PollContent,
-    PollError, ProfileView, Vote, poll_digest,
+    Change, ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, Mark, OLD_POLL_ENDING, PollChoice,
+    PollContent, PollError, ProfileView, Vote, poll_digest,
 };
 use outvote_sdk::Digest;
 use outvote_sdk::protocol::{Blob, Domain, WallTime, encode};
@@ -17,7 +17,7 @@ use serde_json::json;
 const DEADLINE_US: u64 = 4_000_000_000_000;
 
 fn poll_entry(poll: &PollContent) -> EntryView {
-    let content = poll.encode(WallTime(7), [9; 16]);
+    let content = encode_as_released(poll, WallTime(7), [9; 16]);
     EntryView { notify: vec![poll.tag()], content, ..entry(5, 1, &Content::text("")) }
 }
 
@@ -94,7 +94,7 @@ fn counting_matches_the_test_vectors() {
         "question": poll.question(),
         "choices": poll.choices().iter().map(|one| json!([one.label, one.places])).collect::<Vec<_>>(),
         "deadline_us": DEADLINE_US,
-        "text": poll.text(),
+        "text": poll.text() + OLD_POLL_ENDING,
         "entry": opened,
         "encoded_entry": hex(&encode(&opened)),
         "cases": cases,
@@ -149,7 +149,10 @@ fn the_timeline_shows_a_poll_without_its_edits_votes_or_tag() {
     let [Item::Message(message), Item::Message(other)] = &timeline.items().collect::<Vec<_>>()[..] else {
         panic!()
     };
-    assert_eq!((&message.text, message.reactions.len(), message.notify.len()), (&poll.text(), 0, 0));
+    assert_eq!(
+        (&message.text, message.reactions.len(), message.notify.len()),
+        (&(poll.text() + OLD_POLL_ENDING), 0, 0)
+    );
     assert_eq!(other.text, "hello");
 }
 

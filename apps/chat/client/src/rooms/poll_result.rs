@@ -1,7 +1,7 @@
 //! The result of a poll.
 
 use outvote_chat_core::view::tally;
-use outvote_chat_core::{EntryView, PersonName, PollChoice, PollContent};
+use outvote_chat_core::{EntryView, OLD_POLL_ENDING, PersonName, PollChoice, PollContent};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// A poll and its votes, which this client has counted itself.
@@ -81,10 +81,11 @@ pub(super) fn author_of(entry: &EntryView) -> PersonName {
     PersonName { key: entry.key, name: entry.author.clone() }
 }
 
-/// If a text looks like a poll's, returns it without the last line, which asks the users of earlier
-/// clients to update. Only the replicas can confirm that the message is a poll.
+/// If a text looks like a poll's, returns it without the last line that older polls have. Only the
+/// replicas can confirm that the message is a poll.
 #[doc(hidden)]
 #[must_use]
 pub fn poll_text(text: &str) -> Option<&str> {
-    text.strip_suffix("\nUpdate your app to vote.").filter(|text| text.starts_with('\u{1f4ca}'))
+    let text = text.strip_suffix(OLD_POLL_ENDING).unwrap_or(text);
+    (text.starts_with("\u{1f4ca} ") && text.contains("\n1. ")).then_some(text)
 }

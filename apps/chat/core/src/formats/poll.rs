@@ -16,6 +16,8 @@ const PLACES_MAX: u16 = 1000;
 const DURATION_US_MAX: u64 = 366 * 24 * 3600 * 1_000_000;
 /// The reaction as which earlier clients show a vote.
 const VOTE_SYMBOL: &str = "\u{1f5f3}\u{fe0f}";
+/// The last line of a poll's text before rules version 12, which stored polls still have.
+pub const OLD_POLL_ENDING: &str = "\nUpdate your app to vote.";
 const POLL_PREFIX: &[u8; 24] = b"outvote poll\0\0\0\0\0\0\0\0\0\0\0\0";
 const VOTE_PREFIX: &[u8; 24] = b"outvote vote\0\0\0\0\0\0\0\0\0\0\0\0";
 
@@ -139,18 +141,18 @@ impl PollContent {
         tag(POLL_PREFIX, self.deadline.0)
     }
 
-    /// Returns the text that earlier clients show.
+    /// Returns the question and the choices as plain text, for previews and quotes.
     #[must_use]
     pub fn text(&self) -> String {
-        let mut text = format!("\u{1f4ca} {}\n", self.question);
+        let mut text = format!("\u{1f4ca} {}", self.question);
         for (number, PollChoice { label, places }) in (1..).zip(&self.choices) {
             // Writing to a string cannot fail.
             let _ = match places {
-                0 => writeln!(text, "{number}. {label}"),
-                _ => writeln!(text, "{number}. {label} (places: {places})"),
+                0 => write!(text, "\n{number}. {label}"),
+                _ => write!(text, "\n{number}. {label} (places: {places})"),
             };
         }
-        text + "Update your app to vote."
+        text
     }
 
     /// Encodes the poll as an entry's content, with a stamp that names no message. The salt must
@@ -170,7 +172,7 @@ impl PollContent {
         let (_, poll) = <(EarlierFields, Option<UncheckedPoll>)>::deserialize(&mut content).ok()?;
         let poll = poll.filter(|poll| poll.deadline == deadline)?;
         let poll = Self::new(poll.question, poll.choices.into_inner(), Some(deadline)).ok()?;
-        (poll.text() == text).then_some(poll)
+        (poll.text() == text.strip_suffix(OLD_POLL_ENDING).unwrap_or(&text)).then_some(poll)
     }
 }
 

@@ -160,6 +160,11 @@ impl Rules {
         self.version >= 12
     }
 
+    /// Returns true if a poll's text needs no last line for the clients from before polls.
+    pub(crate) const fn accepts_short_poll_text(self) -> bool {
+        self.version >= 12
+    }
+
     /// Returns true if an edit erases the text that it replaces.
     pub(crate) const fn erases_edited_text(self) -> bool {
         self.version >= 12

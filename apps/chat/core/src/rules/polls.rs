@@ -2,7 +2,8 @@
 
 use super::{LoadedRoom, Outcome};
 use crate::formats::{
-    ChatAnswer, EncryptedMessage, EntryView, LOBBY, PollContent, PollTag, Refusal, Vote, poll_digest,
+    ChatAnswer, Content, EncryptedMessage, EntryView, LOBBY, OLD_POLL_ENDING, PollContent, PollTag, Refusal,
+    Rules, Vote, poll_digest,
 };
 use crate::keys::users as keys;
 use crate::state::{Records, RoomEntry, StoredPoll, Writer, record};
@@ -27,7 +28,7 @@ pub(super) fn on_posted(
     let plain = (!is_encrypted).then_some(&entry.content[..]);
     match PollTag::of(&entry.notify, &entry.content) {
         Some(PollTag::Poll { deadline }) => {
-            let choices = check_poll(context, deadline, &entry.notify, plain)?;
+            let choices = check_poll(context, records.rules()?, deadline, &entry.notify, plain)?;
             check_not_repeated(room, &entry, records)?;
             let stored = StoredPoll { deadline, choices, votes: 0, digest: poll_digest(None, &entry) };
             state.save(&keys::poll(room, index), &stored);
@@ -75,6 +76,7 @@ fn check_key(vote: &EntryView, poll: &RoomEntry) -> Outcome<()> {
 /// G76: checks a new poll, and returns the number of its choices if it is unencrypted.
 fn check_poll(
     context: &Context,
+    rules: Rules,
     deadline: WallTime,
     notify: &[PublicKey],
     plain: Option<&[u8]>,
@@ -82,6 +84,9 @@ fn check_poll(
     PollContent::check_deadline(deadline, context.time).map_err(Refusal::InvalidPoll)?;
     let Some(content) = plain else { return Ok(None) };
     let poll = PollContent::read(notify, content).ok_or(Refusal::NotAPoll)?;
+    if !rules.accepts_short_poll_text() && !Content::as_text(content).ends_with(OLD_POLL_ENDING) {
+        return Err(Refusal::NotAPoll);
+    }
     Ok(u8::try_from(poll.choices().len()).ok())
 }
 

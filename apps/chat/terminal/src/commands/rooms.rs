@@ -45,9 +45,6 @@ pub(crate) struct Create {
     /// Creates a room that all members of the lobby and the operator of every replica can read.
     #[arg(long)]
     public: bool,
-    /// Creates a private room, which is the default.
-    #[arg(long, conflicts_with = "public")]
-    invite_only: bool,
 }
 
 /// Joins a public room by its name, or any room with an invitation link.
@@ -188,7 +185,7 @@ fn latest(room: &RoomSummary, people: &People) -> String {
 
 impl Create {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let is_private = self.invite_only || !self.public;
+        let is_private = !self.public;
         let access = if is_private { Access::InviteOnly } else { Access::Public };
         let room = if is_private {
             private_room_id(context, &self.room).await?

@@ -78,9 +78,6 @@ pub(crate) struct Import {
     /// Allows a room that is not encrypted. A new room is then public.
     #[arg(long)]
     public: bool,
-    /// Requires an end-to-end encrypted room, which is the default.
-    #[arg(long, conflicts_with = "public")]
-    invite_only: bool,
     /// Posts the readable messages even if parts of a file cannot be read or have another encoding.
     #[arg(long)]
     skip_unreadable: bool,
@@ -127,7 +124,7 @@ impl Import {
 
         let reader = context.reader().await?;
         context.require_newest_rules().await?;
-        let is_private = self.invite_only || !self.public;
+        let is_private = !self.public;
         // This comes before any read, because a request in flight could still create the room.
         let resumed = match &importer {
             Some(importer) => importer.cancel_interrupted().await?,

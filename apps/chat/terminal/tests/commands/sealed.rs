@@ -253,7 +253,7 @@ fn a_room_is_exported_and_imported(friends: &Friends, all: &[&str]) {
     assert_eq!((Content::as_text(&opened.content), opened.device.0), (all[0].into(), bytes(&first["key"])));
     assert!(path(&format!("kept/receipts/{}.json", first["index"])).exists());
 
-    friends.done("ada", &["create", "second-copy", "--invite-only"]);
+    friends.done("ada", &["create", "second-copy"]);
     for _ in 0..2 {
         friends.0.done(&["chat", "import", "kept", "--room", "second-copy", "--yes", "--as", "ada"]);
         friends.reads("ada", "second-copy", all, None);

@@ -3,8 +3,8 @@
 use super::town::{DAY_US, Town, committee, person, refused, text};
 use outvote_chat::view::tally;
 use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, NEWEST_RULES, PollChoice, PollContent, Vote,
-    poll_digest,
+    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, NEWEST_RULES, OLD_POLL_ENDING, PollChoice,
+    PollContent, Vote, poll_digest,
 };
 use outvote_sdk::PublicKey;
 use outvote_sdk::committee::{Committee, salt_with_rules_version};
@@ -21,8 +21,14 @@ pub(crate) fn tagged(room: &str, notify: &[PublicKey], content: Vec<u8>) -> Chat
     ChatOperation::PostContent { room: room.into(), notify, content: Blob::new(content).unwrap() }
 }
 
+/// Encodes a poll as the clients before rules version 12 did.
+pub(crate) fn encode_as_released(poll: &PollContent, written: WallTime, salt: [u8; 16]) -> Vec<u8> {
+    let trailing = poll.encode(written, salt).split_off(text(&poll.text()).encode().len());
+    [text(&(poll.text() + OLD_POLL_ENDING)).encode(), trailing].concat()
+}
+
 fn open(town: &mut Town, room: &str, poll: &PollContent) -> Result<u64, String> {
-    let operation = tagged(room, &[poll.tag()], poll.encode(WallTime(1), [9; 16]));
+    let operation = tagged(room, &[poll.tag()], encode_as_released(poll, WallTime(1), [9; 16]));
     town.act(&person(1), &operation).map(|answer| match answer {
         ChatAnswer::Posted { index, .. } => index,
         other => panic!("{other:?}"),
@@ -239,4 +245,16 @@ fn tags_mean_nothing_before_rules_version_10() {
     town.upgrade_through(10..=NEWEST_RULES);
     assert_eq!(refused(listed(&town, 1, poll, 0)), "no-such-poll");
     town.hide(&person(2), "lobby", poll.1 + 1).unwrap();
+}
+
+// G3, G80
+#[test]
+fn a_poll_needs_its_old_last_line_only_before_rules_version_12() {
+    let mut town = Town::with_rules(11);
+    let poll = lift(0);
+    assert!(poll.text().ends_with("2. The train"));
+    let operation = tagged("lobby", &[poll.tag()], poll.encode(WallTime(1), [9; 16]));
+    assert_eq!(refused(town.act(&person(1), &operation)), "bad-poll");
+    town.upgrade_through(12..=12);
+    town.act(&person(1), &operation).unwrap();
 }

@@ -7,7 +7,7 @@
 //! keys. Replicas cannot tell the difference.
 
 use super::blobs::{approvals, file, post_operation};
-use super::polls::{lift, tagged};
+use super::polls::{encode_as_released, lift, tagged};
 use super::released::Run;
 use super::sealed::client::{Device, Done, Trouble};
 use super::subscriptions::example;
@@ -321,7 +321,7 @@ impl Scenario {
                 let posted = self.post(
                     author,
                     &room,
-                    &tagged(&room, &[poll.tag()], poll.encode(WallTime(1), [9; 16])),
+                    &tagged(&room, &[poll.tag()], encode_as_released(&poll, WallTime(1), [9; 16])),
                 );
                 self.polls.extend(posted);
             }

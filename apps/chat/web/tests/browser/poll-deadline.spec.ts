@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from '@playwright/test';
 import { encodeContent } from '../../src/lib/chat/content.ts';
-import { pollTag, pollText } from '../../src/lib/polls/format.ts';
+import { pollSummary, pollTag } from '../../src/lib/polls/format.ts';
 import { Client } from '../support/client.ts';
 import { press, row, test } from '../support/friends.ts';
 import { look } from '../support/look.ts';
@@ -14,7 +14,14 @@ import { card, choice, expectCounts, vote } from '../support/polls.ts';
 const SUPPER = 'What is for supper?';
 
 // G77, G79
-test('a vote after the deadline is refused, and the saved result is verified offline', async ({ cluster, ada, lobbyLink, mia, encrypted, tom }) => {
+test('a vote after the deadline is refused, and the saved result is verified offline', async ({
+  cluster,
+  ada,
+  lobbyLink,
+  mia,
+  encrypted,
+  tom,
+}) => {
   await ada('invite', 'lobby', 'Tom');
   await Promise.all([openRoom(mia, 'lobby'), openRoom(tom, 'lobby')]);
   const kim = await Client.register(cluster.url(0), 'Kim', await lobbyLink());
@@ -22,7 +29,7 @@ test('a vote after the deadline is refused, and the saved result is verified off
   const deadlineUs = (Date.now() + 20_000) * 1_000;
   const poll = { question: SUPPER, choices: ['Soup', 'Fish'].map((label) => ({ label, places: 0 })), deadlineUs };
   const stamp = { writtenUs: Date.now() * 1_000, names: { salt: '00'.repeat(16), after: [], quoted: null } };
-  const content = encodeContent({ kind: 'text', text: pollText(poll), reply: null, originalTimeUs: null, ...stamp, poll });
+  const content = encodeContent({ kind: 'text', text: pollSummary(poll), reply: null, originalTimeUs: null, ...stamp, poll });
   let release = (): void => undefined;
   const held = new Promise<void>((resolve) => (release = resolve));
   await tom.route(/\/(submit|unconfirmed)$/, async (route) => held.then(() => route.fallback()));

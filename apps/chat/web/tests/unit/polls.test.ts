@@ -13,7 +13,7 @@ import { type MessageItem, Timeline } from '../../src/lib/chat/timeline.ts';
 import { previewOf } from '../../src/lib/chat/titles.ts';
 import { Ballots, type BallotSource, readPollPage } from '../../src/lib/polls/ballots.ts';
 import { type PollForm, pollFrom } from '../../src/lib/polls/form.ts';
-import { pollTag, pollText, readPoll, voteTag } from '../../src/lib/polls/format.ts';
+import { pollSummary, pollTag, readPoll, voteTag } from '../../src/lib/polls/format.ts';
 import { encodeEntry, pollDigest, savedResult } from '../../src/lib/polls/saved-result.ts';
 import { doubtsOf, encodeVote, tally } from '../../src/lib/polls/tally.ts';
 
@@ -42,8 +42,10 @@ const namesIn = (votes: readonly Entry[]) =>
 
 test('a poll, its query and its certification have the bytes of the vectors', () => {
   const stamp = { writtenUs: 7, names: { salt: '09'.repeat(16), after: [], quoted: null } };
-  const content = encodeContent({ kind: 'text', text: pollText(poll), reply: null, originalTimeUs: null, ...stamp, poll });
-  assert.deepEqual([pollText(poll), toHex(content), [pollTag(poll)]], [vectors.text, opened.content, opened.notify]);
+  const content = encodeContent({ kind: 'text', text: vectors.text, reply: null, originalTimeUs: null, ...stamp, poll });
+  assert.deepEqual([toHex(content), [pollTag(poll)]], [opened.content, opened.notify]);
+  const today = encodeContent({ kind: 'text', text: pollSummary(poll), reply: null, originalTimeUs: null, ...stamp, poll });
+  assert.deepEqual(readPoll({ ...opened, content: toHex(today) }), poll);
   assert.deepEqual(readPoll(opened), poll);
   assert.equal(toHex(encodeEntry(opened)), vectors.encoded_entry);
   assert.equal(toHex(encodeQuery({ kind: 'poll', room: 'lobby', index: 5, after: 6 })), vectors.query);

@@ -12,6 +12,9 @@ export const MAX_QUESTION_BYTES = 500;
 export const MAX_LABEL_BYTES = 200;
 export const MAX_PLACES = 1_000;
 
+/** The last line of a poll's text before rules version 12, which stored polls still have. */
+const OLD_ENDING = '\nUpdate your app to vote.';
+
 const prefixOf = (word: string) => toHex(utf8(`outvote ${word}`)).padEnd(48, '0');
 const POLL_PREFIX = prefixOf('poll');
 const VOTE_PREFIX = prefixOf('vote');
@@ -67,9 +70,6 @@ export function pollSummary({ question, choices }: Poll): string {
   return [`📊 ${question}`, ...lines].join('\n');
 }
 
-/** Returns the text that earlier clients show. */
-export const pollText = (poll: Poll) => `${pollSummary(poll)}\nUpdate your app to vote.`;
-
 /**
  * Returns only the question if the text begins like a poll. The room list has nothing else to go
  * by, because replicas shorten a preview's text and drop its trailing fields.
@@ -83,5 +83,5 @@ export function readPoll(entry: Tagged, content: Content = decodeContent(entry.c
   }
   const { poll, text } = content;
   const hasTag = Number.isSafeInteger(poll.deadlineUs) && numberIn(entry.notify, POLL_PREFIX) === poll.deadlineUs;
-  return hasTag && faultOf(poll) === null && pollText(poll) === text ? poll : null;
+  return hasTag && faultOf(poll) === null && [pollSummary(poll), pollSummary(poll) + OLD_ENDING].includes(text) ? poll : null;
 }

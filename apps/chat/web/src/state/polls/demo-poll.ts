@@ -5,7 +5,7 @@
 
 import type { Poll } from '../../lib/chat/content.ts';
 import { LOBBY } from '../../lib/chat/rooms.ts';
-import { pollText } from '../../lib/polls/format.ts';
+import { pollSummary } from '../../lib/polls/format.ts';
 import { readSetting, saveSetting } from '../../lib/storage/settings.ts';
 import type { Chat } from '../chat.svelte.ts';
 import type { Room } from '../room.svelte.ts';
@@ -32,7 +32,7 @@ export function postDemoPoll(chat: Chat, lobby: Room, choice: number): void {
 /** Casts the stored choice, if this confirmed poll is the demo's. */
 export function castDemoVote(chat: Chat, room: Room, poll: Poll, voting: Voting): void {
   const choice = room.name === LOBBY ? readSetting(placeOf(chat)) : null;
-  if (typeof choice === 'number' && pollText(poll) === pollText(DEMO_POLL)) {
+  if (typeof choice === 'number' && pollSummary(poll) === pollSummary(DEMO_POLL)) {
     void voting.vote(choice).kept.then(() => localStorage.removeItem(placeOf(chat)));
   }
 }
