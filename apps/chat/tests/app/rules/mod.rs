@@ -29,6 +29,7 @@ mod names;
 mod owner_links;
 pub(crate) mod polls;
 pub(crate) mod profiles;
+mod readers_model;
 mod reading;
 mod released;
 mod released_features;
