@@ -17,7 +17,6 @@
   import Leave from './Leave.svelte';
   import Machines from './Machines.svelte';
   import MessageMenu from './MessageMenu.svelte';
-  import MessageText from './MessageText.svelte';
   import Change from './machines/Change.svelte';
   import Move from './machines/Move.svelte';
   import SharedItems from './media/SharedItems.svelte';
@@ -135,12 +134,6 @@
     <Reactors {room} {item} symbol={dialog.symbol} />
   {:else if dialog?.kind === 'react'}
     <Dialog title="Your reaction"><EmojiPicker onpick={pick} /></Dialog>
-  {:else if dialog?.kind === 'first-text'}
-    <Dialog title="Original message">
-      <div>
-        {#if item?.kind === 'message'}<MessageText text={item.isDeleted ? 'This message was deleted.' : item.firstText} />{/if}
-      </div>
-    </Dialog>
   {:else if dialog?.kind === 'video' && room !== undefined}
     <VideoViewer {room} index={dialog.index} />
   {:else if dialog?.kind === 'picture' && room !== undefined}

@@ -165,14 +165,7 @@
       {/if}
       {#if message.text !== ''}
         <MessageText text={message.text} isStop={isActive}>
-          {#if message.isEdited}<button
-              class="edited"
-              tabindex={isActive ? 0 : -1}
-              aria-label="Edited. Show the original"
-              onclick={() => (view.dialog = { kind: 'first-text', room: room.name, index: message.index })}
-            >
-              edited
-            </button>{/if}
+          {#if message.isEdited}<span class="edited">edited</span>{/if}
         </MessageText>
       {/if}
     {/if}

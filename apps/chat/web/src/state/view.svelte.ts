@@ -23,7 +23,7 @@ export type Dialog =
   | { kind: 'invite' | 'leave' | 'rename'; room: string }
   | { kind: 'new-poll'; room: string; onsend: () => void }
   | { kind: 'person'; room: string; key: string }
-  | { kind: 'proof' | 'actions' | 'react' | 'first-text' | 'picture' | 'video' | 'report' | 'votes'; room: string; index: number }
+  | { kind: 'proof' | 'actions' | 'react' | 'picture' | 'video' | 'report' | 'votes'; room: string; index: number }
   | { kind: 'reactors'; room: string; index: number; symbol: string }
   | { kind: 'replace'; leave: number }
   | { kind: 'change'; id: string }

@@ -89,7 +89,7 @@ test('all users see a reply’s quote and a reaction’s count', async ({ page, 
   await expect(quote).toHaveText('A deleted message');
 });
 
-test('an edited message keeps its earlier text behind “edited”, and a deleted message is gone', async ({ page, other }) => {
+test('an edited message shows only its new text, and a deleted message is gone', async ({ page, other }) => {
   await post(page, 'at sevn');
   await act(page, 'at sevn', 'Edit');
   await composer(page).press('Enter');
@@ -99,10 +99,7 @@ test('an edited message keeps its earlier text behind “edited”, and a delete
   await composer(page).press('Enter');
   await expect(lines(other, 'at seven')).toContainText('edited');
   expect(gateways.messages, 'an unchanged text is no edit').toHaveLength(2);
-  await lines(other, 'at seven').hover();
-  await other.getByRole('button', { name: 'Edited. Show the original' }).click();
-  await expect(other.getByRole('dialog')).toContainText('at sevn');
-  await other.keyboard.press('Escape');
+  await expect(other.locator('body')).not.toContainText('at sevn');
   // So it stands in the list of rooms, also at the next visit.
   const row = other.locator('.room-row');
   await expect(row).toContainText('ada: at seven');
