@@ -1,7 +1,7 @@
 /** Deleting and reporting messages, and leaving rooms. Only dialogs need this, so it loads late. */
 
 import { bytesOf, fromHex, wellFormed } from 'outvote-client/encoding';
-import { encodeContent } from '../lib/chat/content.ts';
+import { decodeContent, encodeContent, encodeDeletedImport } from '../lib/chat/content.ts';
 import { recipientsOf } from '../lib/chat/moderation.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import { submitOperation, openDirectMessage } from './actions.ts';
@@ -21,6 +21,11 @@ export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem
   // Deleting a message also releases its blob.
   if (file !== null && file.blob === undefined) {
     chat.sender.send({ kind: 'drop-file', room: room.name, author: bytesOf(key), file: bytesOf(file.file) });
+  }
+  const entry = room.entries.at(index)?.entry;
+  const record = entry === undefined ? null : encodeDeletedImport(index, entry.author, decodeContent(entry.content));
+  if (record !== null) {
+    chat.sender.send({ kind: 'post-content', room: room.name, notify: [], content: record });
   }
   return hidden.end;
 }

@@ -18,9 +18,9 @@ test('every error code of the chat has a translation', () => {
   const source = ['mod', 'devices', 'sealed'].map((name) => readFileSync(`../core/src/formats/refusal/${name}.rs`, 'utf8'));
   const codes = [...source.join('').matchAll(/=> "([a-z-]+)",/g)].map((match) => match[1]);
   assert.ok(codes.length > 30, 'the codes are read from the Rust source');
-  // The messages about polls, pictures and similar names are written for users, and stay as is.
+  // The messages about polls, pictures, similar names and replaced rooms are written for users.
   const clear = ['bad-poll', 'no-such-poll', 'poll-closed', 'poll-open', 'bad-vote', 'poll-is-final', 'bad-picture'];
-  clear.push('poll-exists', 'name-too-similar');
+  clear.push('poll-exists', 'name-too-similar', 'room-replaced');
   for (const code of codes.filter((code) => !clear.includes(code ?? ''))) {
     const examples = vectors.filter((vector) => vector.code === code);
     assert.ok(examples.length > 0, `rejections.json has no example of ${code}`);

@@ -21,7 +21,17 @@ import type { OutgoingState } from '../outgoing-request.ts';
 import { StaleDataError, type EncryptedRoom } from '../../lib/encryption/room.ts';
 
 const NO_NAME = 'This name is too long or contains invisible characters. Choose another one.';
-const isTitle = (title: string) => utf8(title).length <= MAX_TITLE_BYTES && !/\p{Cc}/u.test(title);
+const reduced = (name: string) => skeletonOf(name).replace(/[\s_-]/gu, '');
+
+/** G94: returns what is wrong with a new title of an encrypted room, or `''`. */
+function titleError({ rooms }: Chat, title: string): string {
+  const isInvisible = title !== '' && skeletonOf(title).trim() === '';
+  if (isInvisible || utf8(title).length > MAX_TITLE_BYTES || /\p{Cc}/u.test(title)) {
+    return NO_NAME;
+  }
+  const other = rooms.list.find(({ name, access }) => access === 'public' && name !== title && reduced(name) === reduced(title));
+  return other === undefined ? '' : `This name is easily confused with the public room ${other.name}. Choose another one.`;
+}
 
 async function attempt(chat: Chat, work: () => Promise<string>): Promise<string> {
   const errorText = await encryptorOf(chat)
@@ -36,12 +46,14 @@ async function attempt(chat: Chat, work: () => Promise<string>): Promise<string>
  * nothing about the room.
  */
 export async function createEncryptedRoom(chat: Chat, appearance: Appearance): Promise<{ room: string; errorText: string }> {
+  const errorText = titleError(chat, appearance.title);
+  return errorText === '' ? createWithAnyTitle(chat, appearance) : { room: '', errorText };
+}
+
+async function createWithAnyTitle(chat: Chat, appearance: Appearance): Promise<{ room: string; errorText: string }> {
   const { marks } = chat.encryption;
   const sealing = encryptorOf(chat);
   const room = toHex(random(16));
-  if (!isTitle(appearance.title)) {
-    return { room, errorText: NO_NAME };
-  }
   marks.set(room, { origin: 'own', title: { ...appearance, number: 1, index: -1, rotation: 0 } });
   const errorText = await submitOperation(chat, { kind: 'create-room', room, access: 'invite-only' });
   // Sending the title as the first message also creates the room's first key.
@@ -59,8 +71,11 @@ export function nameEncryptedRoom(chat: Chat, name: string, appearance?: Appeara
   const { encryption, rooms } = chat;
   const room = encryption.room(name);
   return attempt(chat, async () => {
-    if (appearance !== undefined && !isTitle(appearance.title)) {
-      return NO_NAME;
+    // A room that only gets another symbol or colour keeps its title.
+    const isRenamed = appearance !== undefined && appearance.title !== rooms.appearances.of(name)?.title;
+    const refusal = isRenamed ? titleError(chat, appearance.title) : '';
+    if (refusal !== '') {
+      return refusal;
     }
     await encryptorOf(chat).refresh(room);
     await encryptorOf(chat).rotate(room);
@@ -213,7 +228,7 @@ export async function continueInNewRoom(chat: Chat, name: string, without = ''):
       person !== me && person !== without && here.some(({ key, bannedUntilUs }) => key === person && !bannedUntilUs),
   );
   const appearance = { sign: '', hue: null, ...rooms.appearances.of(name) };
-  const { room, errorText } = await createEncryptedRoom(chat, {
+  const { room, errorText } = await createWithAnyTitle(chat, {
     ...appearance,
     title: appearance.title || (isDirect(name) ? 'The two of us' : plainTitle(name)),
   });
@@ -228,6 +243,8 @@ export async function continueInNewRoom(chat: Chat, name: string, without = ''):
   composer.sent();
   const people = others.map(({ person }) => person);
   const left = await admitMember(chat, room, people, false);
+  // Replicas reject this unless the user owns the old room, which then stays open.
+  await submitOperation(chat, { kind: 'replace-room', room: name, successor: room });
   await rooms.learn(room);
   chat.open(room);
   return left;
