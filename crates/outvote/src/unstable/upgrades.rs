@@ -2,8 +2,8 @@
 //!
 //! A replica collects the approvals by itself if the application returns a switch, as
 //! [`rules`](super::rules) describes. An application that returns none can run [`approve_rules`] in
-//! a task of its own instead, or [`approve_rules_at_once`] if its clients cannot write under the old
-//! rules.
+//! a task of its own instead, or [`approve_rules_at_once`] if its clients cannot write under the
+//! old rules.
 //!
 //! ```
 //! use outvote::unstable::rules::RulesSwitch;

@@ -85,7 +85,7 @@ impl Reader {
     }
 
     /// G93: returns the entry whose receipt proves a message's text, as stored and decrypted. That
-    /// is the message itself, unless an edit has erased its text. Returns `None` if that edit is gone.
+    /// is the message itself, unless an edit has erased its text, or `None` if that edit is gone.
     pub async fn proving_entry(
         &self,
         room: &str,

@@ -12,8 +12,8 @@ use outvote_sdk::Context;
 /// check the replacement, so this is little more than the time for edits.
 const ERASABLE_US: u64 = EDITABLE_US + 3600 * 1_000_000;
 
-/// Gives a message the text of the unencrypted edit at index `edit`, if clients apply that edit, and
-/// erases the message's earlier edits.
+/// Gives a message the text of the unencrypted edit at index `edit`, if clients apply that edit,
+/// and erases the message's earlier edits.
 pub(super) fn unencrypted(room: &str, index: u64, edit: u64, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let message = state.read().entry(room, index)?;
     let newest = state.read().entry(room, edit)?.into_view(edit, String::new());

@@ -92,7 +92,7 @@ impl LoadedRoom {
         }
         if state.read().member(&self.name, author)?.is_some() {
             if self.record.access == Access::InviteOnly && state.read().was_moved_from(&self.name, author)? {
-                return Err(Refusal::RoomReplaced);
+                return Err(Refusal::RoomReplaced(self.name.clone()));
             }
             // Repair the user-to-room index, since the migration to rules version 2 may have hit
             // its limit before this membership.

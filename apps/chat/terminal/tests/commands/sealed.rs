@@ -351,6 +351,7 @@ fn a_lie_stops_writing_and_the_members_continue_in_a_new_room(friends: &Friends,
     // G96: on Cy's device, the name still means the old room.
     let refused = friends.run("cy", &["send", "attic", "by habit"]);
     assert!(refused.code == 3 && refused.err.contains("outvote chat accept"), "{refused:?}");
+    assert!(refused.err.contains("replaced the room \"attic\""), "{refused:?}");
     friends.done("cy", &["accept", "attic"]);
     friends.sends("cy", "attic", "on purpose");
     assert_eq!(friends.json("ada", &["members", "attic"])["members"].as_array().unwrap().len(), 2);

@@ -290,7 +290,8 @@ fn a_member_is_mentioned_in_any_case_without_spaces_and_by_an_edit() {
         "(encrypted: pass --secret to show the text)"
     );
     let opened = demo.stage.json(&[&proof[..], &[shown["secret"].as_str().unwrap()]].concat());
-    assert_eq!(opened["message"]["text"], "hello @olga, the ladder?");
+    let edit = format!("(message {index} now reads) @olga and @\u{7530}\u{4e2d}, the ladder?");
+    assert_eq!(opened["message"]["text"], edit);
     assert_eq!(demo.stage.run(&[&proof[..], &[&"0".repeat(64)]].concat()).code, 1);
 }
 

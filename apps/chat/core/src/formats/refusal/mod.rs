@@ -31,10 +31,8 @@ pub enum Refusal {
     #[error("there is a room {room} already: join it, or take another name", room = quoted(.0))]
     RoomExists(String),
     /// An owner has moved the user to a new room, and the user has not chosen to stay in this one.
-    #[error(
-        "an owner has replaced this room by a new one, which may have fewer readers: write there instead"
-    )]
-    RoomReplaced,
+    #[error("an owner has replaced the room {room} by a new one, which may have fewer readers: write there instead", room = quoted(.0))]
+    RoomReplaced(String),
     /// The name looks like that of another public room.
     #[error(
         "this name looks like that of another public room: join that one, or choose a name that differs more"
@@ -203,7 +201,7 @@ impl Refusal {
         match self {
             Self::NoSuchRoom(_) | Self::NotShown(_) => "no-such-room",
             Self::RoomExists(_) => "room-exists",
-            Self::RoomReplaced => "room-replaced",
+            Self::RoomReplaced(_) => "room-replaced",
             Self::NameTaken(_) | Self::DisplayNameTaken => "name-taken",
             Self::NameTooSimilar | Self::RoomTooSimilar => "name-too-similar",
             Self::AlreadyRegistered(_) => "already-registered",
