@@ -6,6 +6,7 @@
 
 mod audience;
 mod capped;
+mod deleted_gaps;
 mod exported;
 mod keys;
 mod logs;
@@ -292,7 +293,7 @@ impl Import {
         };
         let posters_name = poster.as_ref().map(|(name, _)| name.as_str());
         let mut summary = Summary::new(&context.room_names().of(&self.room), audience, &logs);
-        let Found { mut posted, is_private_room, deleted } = if is_new_room {
+        let Found { mut posted, is_private_room, mut deleted, gaps } = if is_new_room {
             Found::default()
         } else {
             let is_private = audience.privacy != Privacy::Public;
@@ -305,6 +306,9 @@ impl Import {
             }
             found
         };
+        if poster.is_some() {
+            deleted.recognised = gaps.fill(&logs.messages, &mut posted);
+        }
         let new = new_messages(logs, &mut posted);
         let doubtful = posted.doubtful();
 

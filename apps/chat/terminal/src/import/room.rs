@@ -1,5 +1,6 @@
 //! Reads the existing messages of the target room, so that the import can skip duplicates.
 
+use super::deleted_gaps::Gaps;
 use super::room_index::{Part, RoomIndex, Survey};
 use crate::error::CommandError;
 use crate::old_receipts::OldReceipts;
@@ -33,6 +34,7 @@ pub(super) struct Found {
     /// True if users must be invited before they can post.
     pub(super) is_private_room: bool,
     pub(super) deleted: Deleted,
+    pub(super) gaps: Gaps,
 }
 
 /// A room's deleted messages of which it has no record (G95), such as those of earlier releases.
@@ -42,6 +44,8 @@ pub(super) struct Deleted {
     all: BTreeSet<(u64, u64)>,
     /// The index, block and position of those that the importer has posted.
     own: BTreeMap<(u64, u64), (u64, Sequence, u32)>,
+    /// Those that were recognised by their neighbours.
+    pub(super) recognised: BTreeSet<(u64, u64)>,
 }
 
 impl Deleted {
@@ -54,7 +58,11 @@ impl Deleted {
         plan: &mut ImportPlan,
     ) -> Result<Vec<(u64, Sequence, u32)>, CommandError> {
         Importer::skip_deleted(session, room, &mut self.all, plan)?;
-        Ok(self.all.iter().filter_map(|message| self.own.get(message).copied()).collect())
+        Ok(self
+            .all
+            .difference(&self.recognised)
+            .filter_map(|message| self.own.get(message).copied())
+            .collect())
     }
 }
 
@@ -105,6 +113,7 @@ pub(super) async fn read(
             survey.take_entries(&page.stored, &page.entries);
             for item in page.items {
                 let Item::Message(message) = item else { continue };
+                collector.found.gaps.take(&message);
                 let times = collector.take(&message).await;
                 survey.take_message(&message, &times);
             }
@@ -188,6 +197,7 @@ impl Collector<'_> {
         if part.has_imports {
             self.found.posted.skip_imported();
         }
+        self.found.gaps.skip(part.last_request);
     }
 }
 

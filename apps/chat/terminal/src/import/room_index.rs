@@ -4,6 +4,7 @@
 //! The index has no text, and describes only entries that an import has read from the replicas. A
 //! part that it does not describe is read, so losing the file costs only time.
 
+use super::deleted_gaps::Request;
 use super::logs::Logs;
 use crate::error::CommandError;
 use crate::parsers::MessageTime;
@@ -28,7 +29,7 @@ type Day = (u8, u8, Option<i32>);
 /// An entry's index and commit time.
 type Place = (u64, u64);
 /// The fields of a [`Part`].
-type SavedPart = (BTreeSet<Day>, bool, Vec<EntryView>);
+type SavedPart = (BTreeSet<Day>, bool, Option<Request>, Vec<EntryView>);
 /// The room's newest entry at the time of reading, and the parts by their first index.
 type Saved = (Place, BTreeMap<u64, SavedPart>);
 
@@ -38,6 +39,8 @@ pub(super) struct Part {
     days: BTreeSet<Day>,
     /// True if any of the messages was imported.
     pub(super) has_imports: bool,
+    /// The request that posted the last message, if that has an original time.
+    pub(super) last_request: Option<Request>,
     /// The deleted messages of which the room has no record, so that their days are unknown.
     pub(super) deleted: Vec<EntryView>,
 }
@@ -69,8 +72,8 @@ impl RoomIndex {
         if let Some((place, saved)) = read_file(&path)
             && last_before(reader, room, Some(place.0.saturating_add(1))).await? == Some(place)
         {
-            for (first, (days, has_imports, deleted)) in saved {
-                parts.insert(first, Part { days, has_imports, deleted });
+            for (first, (days, has_imports, last_request, deleted)) in saved {
+                parts.insert(first, Part { days, has_imports, last_request, deleted });
             }
         }
         let newest = last_before(reader, room, None).await?;
@@ -101,7 +104,8 @@ impl RoomIndex {
     pub(super) fn save(self) -> Result<(), CommandError> {
         let Some(newest) = self.newest.filter(|_| self.is_changed) else { return Ok(()) };
         let parts = self.parts.into_iter();
-        let parts = parts.map(|(first, part)| (first, (part.days, part.has_imports, part.deleted)));
+        let parts = parts
+            .map(|(first, part)| (first, (part.days, part.has_imports, part.last_request, part.deleted)));
         let saved: Saved = (newest, parts.collect());
         let bytes = encode(&saved);
         files::create_private_dir(&self.directory)?;
@@ -151,6 +155,8 @@ pub(super) struct Survey {
     /// The number of entries that are messages, and of those that are deleted or have known days.
     messages: usize,
     known: usize,
+    /// The indices of the first and the last message that is not deleted.
+    surviving: Option<(u64, u64)>,
     /// The time until which an edit can change the day that is written in a message's text.
     editable_until_us: u64,
 }
@@ -173,14 +179,16 @@ impl Survey {
         let is_recorded = message.deleted_import.as_ref().is_some_and(|record| record.time().is_some());
         let is_known = is_recorded || !message.is_deleted && !message.is_unknown;
         let Some(days) = days.filter(|_| is_known) else { return };
-        if is_recorded {
-            self.part.deleted.retain(|entry| entry.index != message.index);
-        } else {
-            self.known += 1;
-        }
         self.part.days.extend(days);
         self.part.has_imports |= times.iter().any(|time| matches!(time, MessageTime::Log(_)));
-        if message.said_us.is_none() && !is_recorded {
+        if is_recorded {
+            self.part.deleted.retain(|entry| entry.index != message.index);
+            return;
+        }
+        self.known += 1;
+        self.surviving = Some((self.surviving.map_or(message.index, |(first, _)| first), message.index));
+        self.part.last_request = message.said_us.map(|_| (message.sequence, message.key));
+        if message.said_us.is_none() {
             self.editable_until_us = self.editable_until_us.max(message.time_us.saturating_add(EDITABLE_US));
         }
     }
@@ -188,8 +196,11 @@ impl Survey {
     /// Returns `None` if the next import must read the part again. `newest_us` is the time of an
     /// entry that existed before the part was read.
     fn finish(self, newest_us: u64) -> Option<Part> {
+        let (first, last) = self.surviving?;
+        // A deleted message at either end can be recognised by a neighbour in the adjoining part.
+        let is_enclosed = self.part.deleted.iter().all(|entry| (first..last).contains(&entry.index));
         let is_complete = self.entries == PART_ENTRIES && self.known == self.messages;
-        (is_complete && self.editable_until_us < newest_us).then_some(self.part)
+        (is_enclosed && is_complete && self.editable_until_us < newest_us).then_some(self.part)
     }
 }
 
@@ -255,6 +266,7 @@ mod tests {
 
         let deleted = |at| survey(500, at, |entry| entry.hidden = true).finish(later_us);
         assert_eq!(deleted(7).unwrap().deleted.len(), 1);
+        assert!(deleted(0).is_none() && deleted(499).is_none());
     }
 
     #[test]
