@@ -44,7 +44,16 @@ impl Report {
         let reader = context.reader().await?;
         let room = context.resolve_room(&typed).await?;
         let mut timeline = Timeline::default();
-        timeline.take(reader.message(&room, index).await?);
+        let entry = reader.message(&room, index).await?;
+        let mut stored = reader.stored_entry(&room, index).await?;
+        // G93: after a change of the room key, only the edit has the message's text.
+        let is_emptied = Content::as_text(&entry.content).is_empty();
+        let edit = if is_emptied { reader.proving_entry(&room, &stored, &entry).await? } else { None };
+        timeline.take(entry);
+        if let Some((stored_edit, edit)) = edit.filter(|(edit, _)| edit.index != index) {
+            timeline.take(edit);
+            stored = stored_edit;
+        }
         let Some(message) = shown_messages(&timeline, &room, 1).pop() else {
             return Err(unexpected_response().into());
         };
@@ -61,7 +70,7 @@ impl Report {
         let described = message.describe();
         let quote: String = poll_text(&described).unwrap_or(&described).chars().take(QUOTED).collect();
         let author = escape_name(&message.author);
-        let secret = reader.secret(&room, &reader.stored_entry(&room, index).await?);
+        let secret = reader.secret(&room, &stored);
         let mut text =
             format!("reports message {index} of {}, by {author}: \"{quote}\"", escape_name(&typed));
         if let Some(reason) = reason {
@@ -97,7 +106,17 @@ pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String>
     let device = Device::of(reader)?;
     device.sync_rooms().await.ok()?;
     reader.verified_names().correct_entry(&mut stored);
-    Some(match device.decrypt_with_secret(&stored, &secret).await.ok()? {
+    let mut content = device.decrypt_with_secret(&stored, &secret).await.ok()?;
+    let mut is_edited = false;
+    if content.is_none() {
+        // G93: an edit encrypts the message again, so an honest report's secret no longer fits.
+        let proving = reader.proving_entry(&about.room, &stored, &stored).await.ok()?;
+        is_edited = proving.as_ref().is_none_or(|(entry, _)| entry.index != about.index);
+        if let Some((edit, _)) = proving.filter(|_| is_edited) {
+            content = device.decrypt_with_secret(&edit, &secret).await.ok()?;
+        }
+    }
+    Some(match content {
         Some(content) => {
             format!(
                 "proven: {} wrote \"{}\"",
@@ -105,6 +124,7 @@ pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String>
                 escape(&Content::as_text(&content))
             )
         }
+        None if is_edited => "cannot be checked: the author has edited the reported message".into(),
         None => "not proven: the report's evidence does not match the reported message".into(),
     })
 }
