@@ -5,7 +5,7 @@ import test from 'node:test';
 import { filePath } from '../../src/lib/chat/export-format.ts';
 import { crc32 } from 'node:zlib';
 import { asLetters, fileName, prefersPastedText } from '../../src/lib/media/files.ts';
-import { hasCameraMetadata, isAnimatedAvif, mediaOf, stripped } from '../../src/lib/pictures/formats.ts';
+import { isAnimatedAvif, mediaOf, stripped } from '../../src/lib/pictures/formats.ts';
 import { allowance } from '../../src/lib/pictures/redraw.ts';
 import { closeScale, fitted, moved, WHOLE } from '../../src/lib/pictures/zoom.ts';
 import { fromCamera, gif, HEIC, PLACE } from '../support/pictures.ts';
@@ -68,7 +68,6 @@ test('a file is known by its bytes', () => {
   const kinds = [HEIC, avis, bytes('II*\0'), film, bytes('%PDF')].map(mediaOf);
   assert.deepEqual(kinds, ['image/heic', 'image/avif', 'image/tiff', null, null]);
   assert.deepEqual([avis, HEIC].map(isAnimatedAvif), [true, false]);
-  assert.deepEqual([film, avis, bytes('a text about Exif')].map(hasCameraMetadata), [true, false, false]);
 });
 
 test('a name keeps its ending whatever its length, and gets the one that fits', () => {

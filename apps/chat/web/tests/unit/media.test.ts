@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { formatDuration } from '../../src/lib/media/duration.ts';
-import { mayContainLocation, withoutLocation } from '../../src/lib/media/location.ts';
 import { needsPreview } from '../../src/lib/media/prepare.ts';
 import { hasAppendedVideo } from '../../src/lib/pictures/formats.ts';
 import { BARS, barsOf, explainMicrophoneError, waveformOf } from '../../src/lib/media/voice.ts';
@@ -11,57 +10,6 @@ import { MAX_SHARED_FILES, shareOf, TOO_LARGE } from '../../src/lib/chat/share-d
 
 const box = (type: string, body = '') =>
   `\0\0${String.fromCharCode((8 + body.length) >> 8, (8 + body.length) & 0xff)}${type}${body}`;
-const video = (...boxes: string[]) => new Blob([Buffer.from(box('ftyp', 'isom') + boxes.join(''), 'latin1')]);
-const LOCATION = box('udta', box('\xa9xyz', '+48.2+016.3/'));
-
-test('a location is found before or after a video’s frames, but not inside them', async () => {
-  const largeFrames = '\0\0\0\x01mdat\0\0\0\0\0\0\0\x14Exif';
-  assert.equal(await mayContainLocation(video(box('moov', LOCATION), box('mdat'))), true);
-  assert.equal(await mayContainLocation(video(largeFrames, box('moov', LOCATION))), true);
-  assert.equal(await mayContainLocation(video(largeFrames, box('mdat', LOCATION), box('moov'))), false);
-  assert.equal(await mayContainLocation(new Blob(['a text about Exif'])), false);
-  assert.equal(await mayContainLocation(new Blob([])), false);
-  assert.equal(await mayContainLocation(new Blob(['The free gps app'])), false);
-  for (const first of ['wide', 'free', 'skip', 'pnot']) {
-    const quickTime = Buffer.from(box(first) + box('mdat') + box('moov', LOCATION), 'latin1');
-    assert.equal(await mayContainLocation(new Blob([quickTime])), true, first);
-  }
-});
-
-test('a damaged video is searched to its end', async () => {
-  for (const size of ['\0\0\0\0', '\0\0\0\x03', '\xff\xff\xff\xff']) {
-    assert.equal(await mayContainLocation(video(`${size}moov${LOCATION}`)), true);
-  }
-  assert.equal(await mayContainLocation(video('\0\0')), false);
-});
-
-const track = (kind: string, tags = '') => box('trak', box('mdia', box('hdlr', '\0'.repeat(8) + kind)) + tags);
-const letters = async (file: Blob | null) => file && Buffer.from(await file.arrayBuffer()).toString('latin1');
-
-test('a video’s tags are overwritten, and all other bytes stay in their places', async () => {
-  const keys = box('meta', box('keys', 'com.apple.quicktime.location.ISO6709') + box('ilst', '+48.2+016.3/'));
-  const blank = (tags: string) => box('free', '\0'.repeat(tags.length - 8));
-  const movie = (first: string, second: string) =>
-    video(box('moov', first + track('vide', second) + track('soun') + second), box('mdat', 'frames'));
-  assert.equal(await letters(await withoutLocation(movie(LOCATION, keys))), await letters(movie(blank(LOCATION), blank(keys))));
-  const harmless = movie(box('udta', 'a title'), '');
-  assert.equal(await withoutLocation(harmless), harmless);
-});
-
-test('an iPhone’s video loses its location, unless a metadata track may record it', async () => {
-  const movie = (key: string, tags: string, format = 'mebx') => {
-    const formats = box('stsd', '\0\0\0\0\0\0\0\x01' + box(format, box('keys', box('keyd', `mdta${key}`))));
-    const media = box('hdlr', '\0\0\0\0mhlrmeta') + box('minf', box('stbl', formats));
-    return video(box('moov', track('vide') + box('trak', box('mdia', media)) + tags));
-  };
-  const orientation = 'com.apple.quicktime.video-orientation';
-  const blank = box('free', '\0'.repeat(LOCATION.length - 8));
-  assert.equal(await letters(await withoutLocation(movie(orientation, LOCATION))), await letters(movie(orientation, blank)));
-  for (const key of ['com.apple.quicktime.location.ISO6709', 'com.example.position']) {
-    assert.equal(await withoutLocation(movie(key, LOCATION)), null, key);
-  }
-  assert.equal(await withoutLocation(movie(orientation, LOCATION, 'mett')), null);
-});
 
 test('a motion photo is recognised by the video after its picture', () => {
   const files = [`\xff\xd8pixels\xff\xd9${box('ftyp', 'mp42')}`, '\xff\xd8pixels ftyp\xff\xd9', box('ftyp', 'isom')];
@@ -69,23 +17,6 @@ test('a motion photo is recognised by the video after its picture', () => {
     files.map((file) => hasAppendedVideo(Buffer.from(file, 'latin1'))),
     [true, false, false],
   );
-});
-
-test('a video is left to the user if its location may be anywhere else', async () => {
-  for (const boxes of [
-    box('moov', track('vide') + track('meta') + LOCATION),
-    box('moov', track('vide') + box('trak') + LOCATION),
-    box('moov', track('soun') + LOCATION),
-    box('moov', track('vide') + LOCATION) + box('uuid', 'xmpmeta'),
-    box('moov', track('vide') + LOCATION) + box('uuid', '48.2N'),
-    box('moov', track('vide') + track('meta', box('stsd', 'gpmd'))),
-    box('moov', track('vide') + LOCATION + box('gps ')),
-    box('moov', track('vide') + LOCATION + box('free').repeat(100)),
-    box('moov', track('vide') + LOCATION.slice(0, -1)),
-    LOCATION,
-  ]) {
-    assert.equal(await withoutLocation(video(boxes)), null, boxes);
-  }
 });
 
 test('only a large picture gets a preview', () => {

@@ -30,7 +30,10 @@ export function mediaOf(bytes: Uint8Array): string | null {
 /** A picture without its metadata, and whether it is animated. */
 export type Bare = { bytes: Uint8Array; isMoving: boolean };
 
-/** The metadata remover for each format. Each throws a `RangeError` on a truncated file. */
+/** A picture with more segments or chunks counts as damaged, which limits the time and the memory. */
+const MAX_PARTS = 100_000;
+
+/** The metadata remover for each format. Each throws a `RangeError` on a damaged file. */
 const STRIPPERS: Record<string, (bytes: Uint8Array, view: DataView) => Bare> = {
   'image/jpeg': bareJpeg,
   'image/png': barePng,
@@ -52,6 +55,24 @@ export function stripped(bytes: Uint8Array): Bare | null {
 
 const viewOf = (bytes: Uint8Array) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 const wordAt = (bytes: Uint8Array, at: number, length = 4) => asLetters(bytes.subarray(at, at + length));
+
+/** Throws unless a picture's parts can be told apart, because metadata could pass for pixels. */
+function expectIntact(isIntact: boolean): void {
+  if (!isIntact) {
+    throw new RangeError('the picture is damaged');
+  }
+}
+
+/** Unlike `concat`, this takes more parts than a function can have arguments. */
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const part of parts) {
+    bytes.set(part, at);
+    at += part.length;
+  }
+  return bytes;
+}
 
 const ORIENTATION = 0x112;
 
@@ -81,37 +102,58 @@ function orientationOnly(exif: Uint8Array, header: string): Uint8Array {
 }
 
 /**
+ * Viewers skip stray bytes between a JPEG's segments. More than this many, apart from padding,
+ * suggest a wrong length.
+ */
+const MAX_STRAY_BYTES = 16;
+const JPEG_END = 0xd9;
+const JPEG_SCAN = 0xda;
+
+const isPadding = (byte = 0) => byte === 0 || byte === 0xff;
+const isRestart = (marker = 0) => marker >> 3 === 0xd0 >> 3;
+
+/** Returns the position of the next marker that is no restart marker, or else the file's length. */
+function nextMarker(bytes: Uint8Array, from: number): number {
+  let at = bytes.indexOf(0xff, from);
+  while (at >= 0 && (isPadding(bytes[at + 1]) || isRestart(bytes[at + 1]))) {
+    at = bytes.indexOf(0xff, at + 1);
+  }
+  return at < 0 ? bytes.length : at;
+}
+
+/** Returns what remains of a segment. Of the application segments, only the colours' ones stay. */
+function keptOfSegment(marker: number, segment: Uint8Array): Uint8Array {
+  const is = (expected: number, name: string) => marker === expected && wordAt(segment, 4, name.length) === name;
+  if (is(0xe0, 'JFIF\0') && segment.length >= 16) {
+    // The bytes after the pixel density are a thumbnail, which may show the uncropped picture.
+    return new Uint8Array([0xff, 0xe0, 0, 16, ...segment.subarray(4, 16), 0, 0]);
+  } else if (is(0xe1, 'Exif')) {
+    return orientationOnly(segment.subarray(4), '\xff\xe1\0\x22Exif\0\0');
+  }
+  return marker < 0xe0 || is(0xe2, 'ICC_PROFILE\0') || is(0xee, 'Adobe') ? segment : new Uint8Array();
+}
+
+/**
  * Strips a JPEG's metadata and everything after its end marker, where phones append further
  * pictures and videos.
  */
 function bareJpeg(bytes: Uint8Array, view: DataView): Bare {
   const parts = [bytes.subarray(0, 2)];
-  for (let at = 2; ;) {
-    const marker = view.getUint16(at);
-    if (marker === 0xffff) {
-      at += 1;
-      continue;
+  for (let end = 2; ;) {
+    const at = nextMarker(bytes, end);
+    const strayCount = bytes.subarray(end, at).reduce((count, byte) => count + Number(!isPadding(byte)), 0);
+    expectIntact(strayCount <= MAX_STRAY_BYTES && parts.length <= MAX_PARTS);
+    // A file that is cut off can still be drawn in part, so its end counts as an end marker.
+    const marker = bytes[at + 1] ?? JPEG_END;
+    if (marker === JPEG_END) {
+      return { bytes: joined([...parts, Uint8Array.of(0xff, JPEG_END)]), isMoving: false };
     }
-    if (marker === 0xffd9) {
-      return { bytes: concat(...parts, bytes.subarray(at, at + 2)), isMoving: false };
-    }
-    let end = at + 2 + view.getUint16(at + 2);
-    // The compressed pixels follow the scan header, up to the next marker that is not a restart
-    // marker.
-    while (marker === 0xffda && (view.getUint16(end) <= 0xff00 || view.getUint16(end) >> 3 === 0xffd0 >> 3)) {
-      end += 1;
-    }
-    const segment = bytes.subarray(at, end);
-    const name = wordAt(bytes, at + 4);
-    if (marker === 0xffe0 && name === 'JFIF' && segment.length > 18) {
-      // The bytes after the pixel density are a thumbnail, which may show the uncropped picture.
-      parts.push(new Uint8Array([0xff, 0xe0, 0, 16, ...segment.subarray(4, 16), 0, 0]));
-    } else if (marker < 0xffe0 || ['JFIF', 'ICC_', 'Adob'].includes(name)) {
-      parts.push(segment);
-    } else if (name === 'Exif') {
-      parts.push(orientationOnly(segment.subarray(4), '\xff\xe1\0\x22Exif\0\0'));
-    }
-    at = end;
+    const isKnown = (marker >= 0xc0 && marker <= 0xcf) || (marker >= JPEG_SCAN && marker <= 0xef) || marker === 0xfe;
+    end = at + 2 + view.getUint16(at + 2);
+    expectIntact(isKnown && end >= at + 4 && end <= bytes.length);
+    // The compressed pixels follow the scan's header.
+    end = marker === JPEG_SCAN ? nextMarker(bytes, end) : end;
+    parts.push(keptOfSegment(marker, bytes.subarray(at, end)));
   }
 }
 
@@ -127,8 +169,9 @@ function pngOrientation(exif: Uint8Array): Uint8Array {
 function barePng(bytes: Uint8Array, view: DataView): Bare {
   const parts = [bytes.subarray(0, 8)];
   let isMoving = false;
-  for (let at = 8, name = ''; name !== 'IEND';) {
+  for (let at = 8, name = '', count = 0; name !== 'IEND'; count += 1) {
     const end = at + 12 + view.getUint32(at);
+    expectIntact(end <= bytes.length && count < MAX_PARTS);
     name = wordAt(bytes, at + 4);
     isMoving ||= name === 'acTL';
     if (PNG_CHUNKS.test(name)) {
@@ -138,10 +181,11 @@ function barePng(bytes: Uint8Array, view: DataView): Bare {
     }
     at = end;
   }
-  return { bytes: concat(...parts), isMoving };
+  return { bytes: joined(parts), isMoving };
 }
 
 const WEBP_CHUNKS = /VP8[ LX]|ALPH|ANIM|ANMF|ICCP/;
+const WEBP_PIXELS = /VP8[ L]|ANMF/;
 /** The WebP header flags that announce Exif and XMP metadata. */
 const WEBP_EXIF = 0b1000;
 const WEBP_XMP = 0b0100;
@@ -150,13 +194,20 @@ function bareWebp(bytes: Uint8Array, view: DataView): Bare {
   const parts = [bytes.subarray(0, 12)];
   let isMoving = false;
   let hasExif = false;
-  for (let at = 12; at < view.getUint32(4, true) + 8;) {
+  let hasPixels = false;
+  // Viewers draw a file whose stated size is too large, as long as only metadata is missing.
+  const last = Math.min(view.getUint32(4, true) + 8, bytes.length);
+  for (let at = 12, count = 0; at + 8 <= last; count += 1) {
+    expectIntact(count < MAX_PARTS);
     const name = wordAt(bytes, at);
     const length = view.getUint32(at + 4, true);
     const end = at + 8 + length + (length % 2);
     isMoving ||= name === 'ANIM';
+    hasPixels ||= WEBP_PIXELS.test(name);
     if (WEBP_CHUNKS.test(name)) {
-      parts.push(bytes.subarray(at, end));
+      // A size that is too large would take in the metadata that follows.
+      expectIntact(at + 8 + length <= last);
+      parts.push(bytes.subarray(at, at + 8 + length), new Uint8Array(length % 2));
     } else if (name === 'EXIF') {
       const chunk = orientationOnly(bytes.subarray(at + 8, end), 'EXIF\x1a\0\0\0');
       parts.push(chunk);
@@ -164,7 +215,8 @@ function bareWebp(bytes: Uint8Array, view: DataView): Bare {
     }
     at = end;
   }
-  const bare = concat(...parts);
+  expectIntact(hasPixels);
+  const bare = joined(parts);
   const head = viewOf(bare);
   head.setUint32(4, bare.length - 8, true);
   if (wordAt(bare, 12) === 'VP8X') {
@@ -175,6 +227,7 @@ function bareWebp(bytes: Uint8Array, view: DataView): Bare {
 
 function bareGif(bytes: Uint8Array, view: DataView): Bare {
   const FRAME = 0x2c;
+  const EXTENSION = 0x21;
   const CONTROL = 0x21f9;
   const END = 0x3b;
   const colours = (flags: number) => (flags & 0x80 ? 6 << (flags & 7) : 0);
@@ -182,8 +235,9 @@ function bareGif(bytes: Uint8Array, view: DataView): Bare {
   let frames = 0;
   const parts = [bytes.subarray(0, at)];
   // Some programs omit the GIF trailer byte.
-  while (at !== bytes.length && view.getUint8(at) !== END) {
+  for (let count = 0; at !== bytes.length && view.getUint8(at) !== END; count += 1) {
     const isFrame = view.getUint8(at) === FRAME;
+    expectIntact((isFrame || view.getUint8(at) === EXTENSION) && count < MAX_PARTS);
     let end = at + (isFrame ? 11 + colours(view.getUint8(at + 9)) : 2);
     while (view.getUint8(end) !== 0) {
       end += 1 + view.getUint8(end);
@@ -195,7 +249,7 @@ function bareGif(bytes: Uint8Array, view: DataView): Bare {
     at = end + 1;
     frames = frames + Number(isFrame);
   }
-  return { bytes: concat(...parts, Uint8Array.of(END)), isMoving: frames > 1 };
+  return { bytes: joined([...parts, Uint8Array.of(END)]), isMoving: frames > 1 };
 }
 
 /** Returns true for an animated AVIF. */
@@ -212,15 +266,4 @@ export function hasAppendedVideo(bytes: Uint8Array): boolean {
     }
   }
   return false;
-}
-
-/** The tags under which cameras store a location or other metadata in MP4 and related formats. */
-export const CAMERA_METADATA = /\xa9xyz|ISO6709|loci\0|Exif|xmpmeta/;
-
-/**
- * Returns true if a video, or a picture in a video container, has metadata that may contain a
- * location.
- */
-export function hasCameraMetadata(bytes: Uint8Array): boolean {
-  return wordAt(bytes, 4) === 'ftyp' && CAMERA_METADATA.test(asLetters(bytes));
 }

@@ -1,7 +1,7 @@
 /** Reads a picture that the user has selected, and removes its metadata where that is possible. */
 
 import { isPicture } from '../media/files.ts';
-import { hasAppendedVideo, hasCameraMetadata, isAnimatedAvif, mediaOf, stripped } from './formats.ts';
+import { hasAppendedVideo, isAnimatedAvif, mediaOf, stripped } from './formats.ts';
 import { type allowance, type Drawn, isCanvasAccurate, redrawn } from './redraw.ts';
 
 /** The largest width or height that fits in a message's two-byte fields. */
@@ -13,7 +13,7 @@ export type SelectedPicture = {
   isMoving: boolean;
   /** True for a motion photo. Its video is removed together with the metadata. */
   hasVideo: boolean;
-  /** True if `original` may contain location data that could not be removed. */
+  /** True if `original` could not be checked, so that it may contain a location. */
   mayRevealLocation: boolean;
   /** Re-encodes the first frame, by default as a reduced copy. Returns `null` on failure. */
   redraw: (limit?: typeof allowance) => Promise<Drawn | null>;
@@ -39,7 +39,7 @@ export async function openPicture(file: File): Promise<SelectedPicture | null> {
     original: { bytes, media, width: isShown ? bitmap.width : 0, height: isShown ? bitmap.height : 0 },
     isMoving,
     hasVideo: hasAppendedVideo(given),
-    mayRevealLocation: bare === null && (!isMoving || hasCameraMetadata(bytes)),
+    mayRevealLocation: bare === null,
     redraw: async (limit) => (bitmap !== null && isCanvasAccurate() ? redrawn(bitmap, isPhoto, limit).catch(() => null) : null),
     close: () => bitmap?.close(),
   };
