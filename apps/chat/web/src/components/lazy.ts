@@ -40,7 +40,7 @@ export { Inbox } from '../state/unconfirmed/inbox.ts';
 export { Gestures } from '../state/gestures.svelte.ts';
 export { peopleFinder } from '../state/people-finder.ts';
 export { emojiName } from '../lib/text/emoji.ts';
-export { supplyCode } from '../state/devices/changes.ts';
+export { supply } from '../state/devices/changes.ts';
 export { finishSignIn } from '../state/devices/sign-in.svelte.ts';
 export { RoomHistory } from '../state/room-history.svelte.ts';
 export { RoomPins } from '../state/devices/room-pins.svelte.ts';

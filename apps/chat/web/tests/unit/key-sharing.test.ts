@@ -29,6 +29,7 @@ async function roomWith(name: string, held: number[], state: Partial<EncryptionS
   const keyring = new Keyring('', ME, name);
   await keyring.keep({ ...unsealed(name), rotations } as VerifiedRoster);
   await keyring.keys(new Map(KEYS.filter(({ number }) => held.includes(number)).map(({ id, key }) => [id, key])));
+  await keyring.spread(KEYS.map(({ id }) => id));
   const seal = { room: name, number: 2, id: KEYS[1]?.id, firstKey: 1, requests: 0, shares: 0, ...state } as EncryptionState;
   const world = { seal, isRequested: false, sharedWithCode: null as Uint8Array | null };
 

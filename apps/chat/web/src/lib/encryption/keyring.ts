@@ -20,12 +20,14 @@ export class Keyring {
   readonly #checked: string;
   readonly #submitted: string;
   readonly #settled: string;
+  readonly #spread: string;
 
   constructor(cluster: string, device: string, room: string) {
     this.#keys = `room-keys/${device}/${room}`;
     this.#checked = `roster/${cluster}/${device}/${room}`;
     this.#submitted = `rotations/${device}/${room}`;
     this.#settled = `settled/${cluster}/${device}/${room}`;
+    this.#spread = `spread/${device}/${room}`;
   }
 
   /** Records that a list has nothing left for this device, as long as `state` stays the same. */
@@ -64,6 +66,20 @@ export class Keyring {
       const all = new Map([...((await wait<RoomKeys | undefined>(store('keys').get(this.#keys))) ?? []), ...more]);
       if (more.size > 0) {
         await wait(store('keys').put(all, this.#keys));
+      }
+      return all;
+    });
+  }
+
+  /**
+   * K7: records that this device need not pass the keys `more` on to the user's other devices.
+   * Returns all such keys. Keys are named by their rotation IDs.
+   */
+  spread(more: readonly string[] = []): Promise<ReadonlySet<string>> {
+    return transact(['keys'], more.length === 0 ? 'readonly' : 'readwrite', async (store, wait) => {
+      const all = new Set([...((await wait<string[] | undefined>(store('keys').get(this.#spread))) ?? []), ...more]);
+      if (more.length > 0) {
+        await wait(store('keys').put([...all], this.#spread));
       }
       return all;
     });

@@ -143,6 +143,21 @@ export class EncryptedRoom {
     });
   }
 
+  /** Returns those of `keys` whose rotations were not encrypted for this key of the user. */
+  async notWrappedFor(reader: string, keys: readonly Numbered[]): Promise<Numbered[]> {
+    const lacking: Numbered[] = [];
+    let page = { after: 0, rotations: [] as Rotation[] };
+    for (const one of keys) {
+      if (one.number > page.after + page.rotations.length) {
+        page = { after: one.number - 1, rotations: await this.#rotations(one.number - 1, reader) };
+      }
+      if (page.rotations[one.number - page.after - 1]?.wrapped === null) {
+        lacking.push(one);
+      }
+    }
+    return lacking;
+  }
+
   /**
    * K4: fetches the room's current encryption state with a fresh query and catches up to it.
    * Returns `null` if the room is not encrypted.
@@ -289,6 +304,7 @@ export class EncryptedRoom {
     } finally {
       // The keys are stored first, because a stored rotation is not fetched again.
       await this.#add(found, checked);
+      await this.keyring.spread(found.map(({ number }) => checked.rotations[number - 1]?.id ?? ''));
       if (!(await this.keyring.keep(checked))) {
         this.lie ||= 'fork';
       }

@@ -89,7 +89,7 @@ export function revokeDevices(chat: Chat, lost: string, keys: readonly string[],
 }
 
 /** Shares the keys of all encrypted rooms with a newly listed device or recovery code. */
-export async function shareWith(chat: Chat, key: string): Promise<string> {
+async function shareWith(chat: Chat, key: string): Promise<string> {
   // K14: the pins come first. If they fail, the keys still matter, and the pins are tried again.
   await chat.devices
     .loadPins()
@@ -102,11 +102,11 @@ export async function shareWith(chat: Chat, key: string): Promise<string> {
 }
 
 /**
- * Shares all room keys with a recovery code, which cannot request them itself. If the tab closes
- * first, the next visit finishes the job.
+ * Shares all room keys with a new recovery code or device. If the tab closes first, the next visit
+ * finishes the job. A code cannot request keys, and a device cannot request older history.
  */
-export async function supplyCode(chat: Chat, key: string): Promise<string> {
-  const place = chat.devices.place('code-to-supply');
+export async function supply(chat: Chat, what: 'code' | 'device', key: string): Promise<string> {
+  const place = chat.devices.place(`${what}-to-supply`);
   saveSetting(place, key);
   const errorText = await shareWith(chat, key);
   if (errorText === '') {
@@ -122,7 +122,7 @@ export async function listCode(chat: Chat, code: string): Promise<string> {
   const errorText = await changeList(chat, (lists) =>
     lists.ever.has(listed.key) ? null : nextList(lists, devices(lists), { codes: [listed], name: name(chat) }),
   );
-  return errorText || supplyCode(chat, listed.key);
+  return errorText || supply(chat, 'code', listed.key);
 }
 
 /**

@@ -7,7 +7,7 @@ import { COMMITMENT_LABEL, deadlineWith, Link, newNonce } from '../../lib/device
 import { MAX_DEVICES } from '../../lib/devices/list.ts';
 import { failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { addDevice, shareWith, TOO_MANY, errorMessageOf } from './changes.ts';
+import { addDevice, supply, TOO_MANY, errorMessageOf } from './changes.ts';
 
 export const ASK_MS = 500;
 /** How long an offer lasts. */
@@ -121,8 +121,7 @@ export class LinkOffer {
     this.isBusy = false;
     this.#attempt = this.errorText === '' ? null : attempt;
     if (this.errorText === '') {
-      // The new device requests any room keys that do not reach it.
-      void shareWith(this.#chat, device).then(async () => (await this.#chat.devices.notebook()).publishAll());
+      void supply(this.#chat, 'device', device).then(async () => (await this.#chat.devices.notebook()).publishAll());
     }
     return this.errorText === '';
   }

@@ -80,12 +80,14 @@ export class OwnDevices {
   async #finish(): Promise<void> {
     const chat = this.#chat;
     const next = await nextKey(toHex(chat.committee.cluster));
-    const code = readSetting(this.place('code-to-supply'));
+    const unsupplied = (['code', 'device'] as const).map((what) => ({ what, key: readSetting(this.place(`${what}-to-supply`)) }));
     if (next !== null || this.signInRecord !== null) {
       await (await import('../../components/lazy.ts')).finishSignIn(chat, next);
     }
-    if (typeof code === 'string') {
-      await (await import('../../components/lazy.ts')).supplyCode(chat, code);
+    for (const { what, key } of unsupplied) {
+      if (typeof key === 'string') {
+        await (await import('../../components/lazy.ts')).supply(chat, what, key);
+      }
     }
   }
 

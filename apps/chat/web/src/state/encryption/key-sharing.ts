@@ -1,6 +1,6 @@
 /**
- * K7: requests the room keys that this device lacks and answers other devices' requests, in the
- * background.
+ * K7: requests the room keys that this device lacks, answers other devices' requests, and passes
+ * late keys on to the user's other devices and recovery code. All this happens in the background.
  */
 
 import { bytesOf, utf8 } from 'outvote-client/encoding';
@@ -8,7 +8,7 @@ import { digest } from 'outvote-client/verify';
 import type { SignInRecord } from '../../lib/devices/sign-in-record.ts';
 import { pairOf } from '../../lib/encryption/hpke.ts';
 import { type KeyRequest, readKeyRequests, type RosterEntry } from '../../lib/encryption/responses.ts';
-import { MAX_SHARED, share } from '../../lib/encryption/room-keys.ts';
+import { MAX_SHARED, type Numbered, share } from '../../lib/encryption/room-keys.ts';
 import { readSetting } from '../../lib/storage/settings.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { encryptorOf } from './message-encryptor.ts';
@@ -19,7 +19,23 @@ import type { EncryptedRoom } from '../../lib/encryption/room.ts';
  * everybody.
  */
 const MAX_REQUESTS = 3;
+/** The same for failed attempts to pass keys on, each of which causes another look at the room. */
+const MAX_FAILURES = 3;
 const ROOMS_AT_ONCE = 8;
+
+/** Splits keys into shares. A gap starts a new one, so that the missing keys stay requested. */
+function batchesOf(keys: readonly Numbered[]): Numbered[][] {
+  const batches: Numbered[][] = [];
+  for (const one of keys) {
+    const batch = batches.at(-1) ?? [];
+    if (batch.at(-1)?.number === one.number - 1 && batch.length < MAX_SHARED) {
+      batch.push(one);
+    } else {
+      batches.push([one]);
+    }
+  }
+  return batches;
+}
 
 export class KeySharing {
   readonly #chat: Chat;
@@ -28,6 +44,10 @@ export class KeySharing {
   readonly #busy = new Set<string>();
   readonly #requests = new Map<string, number>();
   readonly #answered = new Set<string>();
+  /** For each room, the number of keys that it had when they were last passed on. */
+  readonly #spreadCounts = new Map<string, number>();
+  readonly #spreading = new Set<string>();
+  readonly #failures = new Map<string, number>();
   #recovery: Promise<void> | undefined;
 
   constructor(chat: Chat) {
@@ -39,6 +59,55 @@ export class KeySharing {
    * change.
    */
   async follow(room: EncryptedRoom): Promise<void> {
+    await Promise.all([this.#followRequests(room), this.#followKeys(room)]);
+  }
+
+  async #followKeys(room: EncryptedRoom): Promise<void> {
+    const { name, seal, keys } = room;
+    // In a room without shares, every key came with its rotation.
+    const isIdle = seal === null || seal.shares === 0 || this.#spreadCounts.get(name) === keys.size;
+    if (isIdle || room.isHalted || this.#spreading.has(name) || this.#failures.get(name) === MAX_FAILURES) {
+      return;
+    }
+    this.#spreading.add(name);
+    try {
+      await this.#spread(room);
+      this.#spreadCounts.set(name, keys.size);
+    } catch {
+      return;
+    } finally {
+      this.#spreading.delete(name);
+    }
+    await this.#followKeys(room);
+  }
+
+  /**
+   * Gives the user's other devices and recovery code the keys that their rotations did not bring
+   * them. A code cannot ask for a key, and the member who shared it may never be online again.
+   */
+  async #spread(room: EncryptedRoom): Promise<void> {
+    const { device, encryption, me } = this.#chat;
+    const idOf = ({ number }: Numbered) => room.checked.rotations[number - 1]?.id ?? '';
+    const done = await room.keyring.spread();
+    const fresh = room.held(1).filter((one) => !done.has(idOf(one)));
+    const late = await room.notWrappedFor(device, fresh);
+    const others = late.length === 0 ? [] : (await encryption.devices.awake(me)).filter(({ key }) => key !== device);
+    const gaps = await Promise.all(others.map(async ({ key }) => ({ key, keys: await room.notWrappedFor(key, late) })));
+    if (gaps.some(({ keys }) => keys.length > 0)) {
+      const failures = this.#failures.get(room.name) ?? 0;
+      this.#failures.set(room.name, failures + 1);
+      if (!(await this.#raiseMark(room))) {
+        throw new Error('the device list may be outdated');
+      }
+      for (const { key, keys } of gaps) {
+        await this.give(room, { person: me, firstKey: room.firstKey }, [key], keys);
+      }
+      this.#failures.set(room.name, failures);
+    }
+    await room.keyring.spread(fresh.map(idOf));
+  }
+
+  async #followRequests(room: EncryptedRoom): Promise<void> {
     if (room.missing.length > 0) {
       // A recovered device would otherwise request the keys that its code is about to supply.
       await this.takeFromCode().catch(() => undefined);
@@ -135,7 +204,7 @@ export class KeySharing {
   }
 
   async #answer(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
-    const { device, me, rooms, sender } = this.#chat;
+    const { device, me } = this.#chat;
     const nameOf = (one: KeyRequest) => `${room.name} ${one.device} ${one.timeUs} ${room.held(one.first, one.last).length}`;
     const isDue = (one: KeyRequest) => this.#canAnswer(room, one) && !this.#answered.has(nameOf(one));
     const [oldest] = open.filter(isDue);
@@ -151,13 +220,7 @@ export class KeySharing {
     if (!(await this.#open(room)).some(isDue)) {
       return;
     }
-    // Commit a harmless operation to raise the freshness mark, so that replicas cannot present an
-    // old roster as the current one.
-    const direct = rooms.info(room.name)?.direct?.key ?? (room.name.startsWith('@') ? me : undefined);
-    const end = await sender.send(
-      direct === undefined ? { kind: 'join', room: room.name } : { kind: 'open-direct', person: bytesOf(direct) },
-    ).end;
-    if (end.kind !== 'agreed') {
+    if (!(await this.#raiseMark(room))) {
       return;
     }
     await encryptorOf(this.#chat).refresh(room);
@@ -165,10 +228,28 @@ export class KeySharing {
     for (const one of (await this.#open(room)).filter(isDue)) {
       const entry = entries.find(({ person, keys }) => person === one.person && keys.includes(one.device));
       if (entry !== undefined) {
-        await this.give(room, entry, [one.device], Math.max(one.first, entry.firstKey), one.last);
+        const keys = room.held(Math.max(one.first, entry.firstKey), one.last);
+        // Another user's device may be lost before it can pass the keys on. It comes last, because
+        // its share ends the request.
+        const others = one.person === me ? [] : entry.keys.filter((key) => key !== one.device);
+        await this.give(room, entry, others, keys);
+        await this.give(room, entry, [one.device], keys);
         this.#answered.add(nameOf(one));
       }
     }
+  }
+
+  /**
+   * Commits a harmless operation to raise the freshness mark, so that replicas cannot present an
+   * old roster or device list as the current one. Returns true on success.
+   */
+  async #raiseMark({ name }: EncryptedRoom): Promise<boolean> {
+    const { me, rooms, sender } = this.#chat;
+    const direct = rooms.info(name)?.direct?.key ?? (name.startsWith('@') ? me : undefined);
+    const request = sender.send(
+      direct === undefined ? { kind: 'join', room: name } : { kind: 'open-direct', person: bytesOf(direct) },
+    );
+    return (await request.end).kind === 'agreed';
   }
 
   /**
@@ -181,17 +262,15 @@ export class KeySharing {
     room: EncryptedRoom,
     member: Pick<RosterEntry, 'person' | 'firstKey'>,
     devices: readonly string[],
-    from = 1,
-    to = Infinity,
+    keys = room.held(1),
   ): Promise<number> {
     const { encryption, sender } = this.#chat;
-    const keys = room.held(from, to);
     const floor = Math.max(member.firstKey, room.firstKey);
-    const awake = keys.length === 0 || floor > room.number ? [] : await encryption.devices.awake(member.person);
+    const isEmpty = keys.length === 0 || devices.length === 0 || floor > room.number;
+    const awake = isEmpty ? [] : await encryption.devices.awake(member.person);
     const readers = awake.filter(({ key }) => devices.includes(key));
     for (const { key: device, encryptionKey } of readers) {
-      for (let at = 0; at < keys.length; at += MAX_SHARED) {
-        const some = keys.slice(at, at + MAX_SHARED);
+      for (const some of batchesOf(keys)) {
         const first = Math.max(some[0]?.number ?? 0, floor);
         const last = Math.max(some.at(-1)?.number ?? 0, floor);
         const bytes = await share(encryptionKey, some);
