@@ -4,8 +4,10 @@
   import { mentionsIn } from '../lib/chat/markup.ts';
   import { AT, partialMention } from '../lib/chat/mentions.ts';
   import type { Person } from '../lib/chat/rooms.ts';
+  import { isEditable } from '../lib/chat/editable.ts';
   import { isTouchDevice, leadTo } from '../lib/browser/fields.ts';
   import { prefersPastedText, formatSize } from '../lib/media/files.ts';
+  import { clusterNowMs } from '../lib/status/cluster-clock.ts';
   import { directionOf } from '../lib/text/direction.ts';
   import { hasWordStartingWith, startingWith } from '../lib/text/search.ts';
   import { sendDraft, sendFiles } from '../state/actions.ts';
@@ -39,7 +41,23 @@
   /** The attached files. They are sent with a new message, never with an edit. */
   let attached = $derived(composer.editing === null ? composer.attached : []);
   let files = $derived(attached.filter(({ isStuck }) => !isStuck));
-  let isReady = $derived(canSend && (composer.text.trim() !== '' || files.length > 0) && bytes <= MAX_BYTES);
+  let edited = $derived(composer.editing === null ? undefined : room.entries.item(composer.editing));
+  /** A file needs no text, so an empty edit removes its caption. */
+  let hasFile = $derived(files.length > 0 || (edited?.kind === 'message' && edited.file !== null));
+  let isReady = $derived(canSend && (composer.text.trim() !== '' || hasFile) && bytes <= MAX_BYTES);
+  /** True while the user's newest message is on its way, so that it cannot be edited yet. */
+  let isLatestWaiting = $derived(
+    chat.unconfirmed
+      .rowsOf(room)
+      .some(({ key, isDeleted, waiting }) => key === chat.me && !isDeleted && !waiting.own?.isWithdrawn) ||
+      chat.blobs.uploads.some((one) => one.room === room.name) ||
+      composer.leaving.length > 0,
+  );
+  /** Whether Arrow Up has been pressed in vain, since that message was sent. */
+  let isEditEarly = $state(false);
+  $effect(() => {
+    isEditEarly &&= isLatestWaiting && composer.text === '';
+  });
   /** The partial name between an `@` and the caret, if the user may be typing a mention. */
   let asked = $derived(typed?.text === composer.text ? partialMention(typed.text.slice(0, typed.caret)) : undefined);
   let members = $state.raw<readonly Person[]>([]);
@@ -129,7 +147,7 @@
       void sendFiles(chat, room, files, composer.text);
     } else {
       sentTexts += Number(composer.editing === null);
-      sendDraft(chat, room, composer.text);
+      sendDraft(chat, room, composer.text.trim() === '' ? '' : composer.text);
     }
   }
 
@@ -177,7 +195,8 @@
 
   function editLatest() {
     const item = room.entries.recent.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
-    if (item?.kind === 'message' && item.poll === undefined) {
+    isEditEarly = isLatestWaiting;
+    if (!isLatestWaiting && item?.kind === 'message' && isEditable(item, clusterNowMs() * 1_000)) {
       composer.change(item.index, item.text);
     }
   }
@@ -201,7 +220,7 @@
       }
     } else if (event.key === 'Enter' && !event.shiftKey && !isTouchDevice) {
       void send(event);
-    } else if (event.key === 'ArrowUp' && composer.text === '') {
+    } else if (event.key === 'ArrowUp' && composer.text === '' && composer.editing === null) {
       event.preventDefault();
       editLatest();
     } else if ((event.key === 'PageUp' || event.key === 'PageDown') && !event.shiftKey && !event.ctrlKey) {
@@ -298,6 +317,7 @@
   {#if isChoosing && lazy.parts !== null}<div class="tray" role="none" onkeydown={leave}>
       <lazy.parts.EmojiPicker onpick={insert} />
     </div>{/if}
+  {#if isEditEarly}<div class="tray t13" role="status">You can edit your last message once it is confirmed.</div>{/if}
   {#if bytes > MAX_BYTES}<div class="tray t13" role="alert">
       This message is too long ({formatSize(bytes)}). Send it in parts.
     </div>{/if}

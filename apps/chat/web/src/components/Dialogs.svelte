@@ -47,6 +47,9 @@
   let room = $derived(dialog !== null && 'index' in dialog ? chat.rooms.room(dialog.room) : undefined);
   let item = $derived(dialog !== null && 'index' in dialog ? room?.entries.item(dialog.index) : undefined);
 
+  let isViewing = $derived(dialog?.kind === 'picture' || dialog?.kind === 'video');
+  $effect(() => (isViewing ? view.addViewerEntry() : undefined));
+
   let share = $state.raw<Share | null>(null);
   void readShare().then((found) => (share = found));
 

@@ -1,4 +1,6 @@
 <script lang="ts">
+  import { withAlbums } from '../lib/chat/albums.ts';
+  import { isEditable } from '../lib/chat/editable.ts';
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { clusterNowMs } from '../lib/status/cluster-clock.ts';
   import { copy } from '../lib/browser/copy.ts';
@@ -18,7 +20,6 @@
 
   /** The menu of all actions on a message, for touch and keyboard users. */
   let { room, item }: { room: Room; item: MessageItem } = $props();
-  const DAY_MS = 24 * 3_600 * 1_000;
   let isOwn = $derived(item.key === chat.me);
   let role = $derived(chat.rooms.info(room.name)?.role);
   let isAsking = $state(false);
@@ -33,6 +34,13 @@
       (!isInCharge || reportRecipients(chat, room, item).length > 0),
   );
   let name = $derived(chat.people.shown(item.key, item.author));
+  /** Names what Delete removes, which in an album is one photo. */
+  let subject = $derived.by(() => {
+    const isIt = ({ index }: { index: number }) => index === item.index;
+    const album = withAlbums(room.items, room.firstNew).find((row) => row.album?.some(isIt))?.album;
+    const photo = album && `photo ${album.findIndex(isIt) + 1} of ${album.length}`;
+    return photo === undefined ? 'this message' : item.text === '' ? photo : `${photo} and the caption`;
+  });
 
   /** Runs the action before closing the dialog, because closing it clears the `item` prop. */
   function then(action: () => unknown) {
@@ -76,7 +84,7 @@
         <Icon name="info" />Info
       </button>
     </li>
-    {#if !item.isDeleted && isOwn && item.poll === undefined && clusterNowMs() - item.timeUs / 1_000 < DAY_MS}
+    {#if isOwn && isEditable(item, clusterNowMs() * 1_000)}
       <li>
         <button class="grow" onclick={() => then(() => room.composer.change(item.index, item.text))}>
           <Icon name="pen" />Edit
@@ -86,7 +94,7 @@
     {#if isCurrent && (isOwn || isInCharge)}
       <li>
         {#if isAsking}
-          <span class="grow">Delete for everyone? You cannot undo this.</span><button
+          <span class="grow">Delete {subject} for everyone? You cannot undo this.</span><button
             class="btn small"
             onclick={() => then(() => remove(chat, room, item))}
           >

@@ -58,7 +58,10 @@
   let nick = $derived(item.kind === 'message' ? item.nick : undefined);
   let waiting = $derived('waiting' in item ? item.waiting : null);
   let isOwn = $derived(item.key === chat.me && nick === undefined);
-  let hasActions = $derived(isActive && (!('waiting' in item) || (isStanding(item) && item.file === null)));
+  /** An album has buttons on its photos, because one for the whole row would mean only the first. */
+  let hasActions = $derived(
+    isActive && item.album === undefined && (!('waiting' in item) || (isStanding(item) && item.file === null)),
+  );
   let isOtherDay = $derived(waiting !== null && dayOf(item.timeUs) !== now.today);
   let founding = $derived(chat.committee.past[0]);
   let isRevealed = $state(false);

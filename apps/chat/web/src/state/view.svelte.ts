@@ -35,7 +35,7 @@ export type Panel = 'details' | 'stage';
 export const PHONE = '(max-width: 719px)';
 
 /** The state that is stored in each browser history entry. */
-type HistoryState = { panel: Panel | null; isOpening?: boolean };
+type HistoryState = { panel: Panel | null; isOpening?: boolean; isViewer?: boolean };
 
 const entry = () => history.state as HistoryState | null;
 
@@ -92,6 +92,20 @@ export class View {
       history.replaceState(null, '');
     }
     this.panel = null;
+  }
+
+  /**
+   * Adds a history entry for a picture or a video that fills the screen, so that Back only closes
+   * it. Returns a function that removes the entry if the viewer was closed in another way.
+   */
+  addViewerEntry(): () => void {
+    history.pushState({ panel: entry()?.panel ?? null, isViewer: true } satisfies HistoryState, '');
+    return () => {
+      if (entry()?.isViewer === true) {
+        this.#isClosing = true;
+        history.back();
+      }
+    };
   }
 
   /** Navigates to another URL in the web app. The side panel stays open, except on a phone. */

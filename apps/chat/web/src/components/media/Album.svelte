@@ -3,10 +3,14 @@
   import type { Room } from '../../state/room.svelte.ts';
   import { view } from '../../state/view.svelte.ts';
   import Attachment from '../Attachment.svelte';
+  import Icon from '../Icon.svelte';
   import Reactions from '../Reactions.svelte';
   import Thumbnail from './Thumbnail.svelte';
 
-  /** Photos that were sent together. `data-photo` directs a gesture to one photo's message. */
+  /**
+   * Photos that were sent together. Each is a message with actions of its own: a mouse user has its
+   * button, and `data-photo` directs a gesture to it.
+   */
   let { room, photos, isStop }: { room: Room; photos: readonly Photo[]; isStop: boolean } = $props();
   /** A line holds three photos. The first lines hold two wider ones, so that the last is full. */
   let wide = $derived([0, 4, 2][photos.length % 3] ?? 0);
@@ -23,6 +27,16 @@
         isTile
         onopen={(kind) => (view.dialog = { kind, room: room.name, index })}
       />
+      <div class="acts">
+        <button
+          class="icon"
+          tabindex="-1"
+          aria-label="More for photo {at + 1}"
+          onclick={() => (view.dialog = { kind: 'actions', room: room.name, index })}
+        >
+          <Icon name="more" />
+        </button>
+      </div>
     </div>
   {/each}
 </div>
@@ -56,12 +70,21 @@
     margin-top: var(--s1);
   }
   .album > div {
+    position: relative;
     grid-column: span 2;
     height: 88px;
   }
   .album > .wide {
     grid-column: span 3;
     height: 112px;
+  }
+  .acts {
+    inset-inline-end: var(--s1);
+    top: var(--s1);
+  }
+  .album > div:not(:hover) > .acts,
+  :global(.log:not(.mouse)) .acts {
+    display: none;
   }
   .album :global(.pic) {
     width: 100%;
