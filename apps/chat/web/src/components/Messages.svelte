@@ -3,10 +3,11 @@
   import { MediaQuery } from 'svelte/reactivity';
   import type { Row } from '../lib/chat/albums.ts';
   import { isProvisional, provisionalIndex } from '../lib/chat/order.ts';
+  import { type Horizon, isBeyond, NO_MESSAGES, placeOn, seenOn } from '../lib/chat/seen.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { describeFile } from '../lib/chat/titles.ts';
   import { placeOf, startOf } from '../lib/browser/rows.ts';
-  import { seenRows } from '../lib/browser/seen-rows.ts';
+  import { offsetOf, seenRows } from '../lib/browser/seen-rows.ts';
   import { plural } from '../lib/text/english.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
@@ -87,22 +88,45 @@
   /** Whether the unread messages begin before the loaded ones. */
   let isNewEarlier = $derived(items.length > 0 && room.hasEarlier && (room.firstNew ?? Infinity) < room.entries.start);
   let firstNew = $derived(room.firstNew === null || isNewEarlier ? undefined : unreadFrom(items, room.firstNew)[0]?.index);
+  let next = $derived(chat.rooms.reading.next(room.name));
+  let listed = $derived(chat.rooms.info(room.name));
+  /** U18: a message that was read before its confirmation stays read. */
+  function unreadAmong(rows: readonly Item[]): number[] {
+    const { announced } = chat;
+    const indexes = unreadFrom(rows, next).flatMap(({ index }) => (index >= next ? index : []));
+    const wasRead = (index: number) => announced.isRead(provisionalIndex(room.entries.idOf(index) ?? ''));
+    return announced.hasAnyIn(room.name) ? indexes.filter((index) => !wasRead(index)) : indexes;
+  }
+  let unreadWaiting = $derived(chat.unconfirmed.inbox?.unreadIn(room.name).map(({ index }) => index) ?? []);
+  /** The unread messages that have rows, in the order of their display. */
+  let unread = $derived([
+    ...unreadAmong(confirmed),
+    ...pending.map(({ index }) => index).filter((index) => unreadWaiting.includes(index)),
+  ]);
+  /** Whether there may be unread messages before the loaded ones. */
+  let hasUnloaded = $derived.by(() => {
+    void confirmed;
+    const isListedAsRead = listed !== undefined && listed.nextIndex > room.entries.newest && chat.rooms.unread(listed) === 0;
+    return room.hasEarlier && next < room.entries.start && !isListedAsRead;
+  });
   let news = $derived.by(() => {
-    const next = chat.rooms.reading.next(room.name);
-    const info = chat.rooms.info(room.name);
-    const loaded = unreadFrom(recent, next).length + chat.rooms.unconfirmed(room.name).length;
-    return next < room.entries.first && info !== undefined ? Math.max(loaded, chat.rooms.unread(info)) : loaded;
+    const loaded = unreadAmong(recent).length + unreadWaiting.length;
+    return next < room.entries.first && listed !== undefined ? Math.max(loaded, chat.rooms.unread(listed)) : loaded;
   });
 
   const phone = new MediaQuery(PHONE, false);
   /** On a phone every dialog covers the messages, and elsewhere a picture or a video does. */
   let isCovered = $derived(view.dialog !== null && (phone.current || ['picture', 'video'].includes(view.dialog.kind)));
   let isOnScreen = $derived(visibility === 'visible' && viewport.height > 0 && !isCovered);
-  /**
-   * A read position covers all earlier messages. It therefore stays until the first unread message
-   * has been on the screen, or the user has chosen to move on.
-   */
-  let isAwaitingFirstNew = true;
+  /** The messages that the user has scrolled or jumped past. The list does not return to them. */
+  let passed = NO_MESSAGES;
+  /** Those of them that the user has chosen to skip, so that they count as read. */
+  let skipped = NO_MESSAGES;
+  /** Whether the last look at the screen found no unread message above it. */
+  let isKeepingUp = false;
+  /** The unconfirmed message at which the list has stopped, and which has the "New" divider. */
+  let firstNewWaiting = $state<number>();
+  const horizon = (newest = room.entries.newest): Horizon => ({ newest, waiting: pending.map(({ index }) => index) });
   /** The number of queries for what has arrived while the messages were off the screen. */
   let catchingUp = $state(0);
 
@@ -117,10 +141,15 @@
       return;
     }
     const { scrollTop, scrollHeight, clientHeight } = scroller;
+    const movedBy = scrollTop - viewport.top;
     viewport.scrolled(scrollTop, !room.hasLater && scrollHeight - scrollTop - clientHeight < NEAR);
     room.isFollowed = viewport.isAtEnd;
     loadMore();
-    isAwaitingFirstNew &&= !(viewport.isMoving && isSteered);
+    if (Math.abs(movedBy) > 1) {
+      passed = horizon();
+      // A screen reader scrolls without touching the list.
+      skipped = isSteered || (isKeepingUp && movedBy > 0) ? passed : skipped;
+    }
     if (viewport.isMoving && Date.now() - checkedAtMs > POLL_MS) {
       updateVisible();
     }
@@ -149,33 +178,70 @@
     if (!isOnScreen || !room.isLoaded || scroller === null || catchingUp > 0) {
       return;
     }
-    const seen = seenRows(scroller);
-    isAwaitingFirstNew &&= isNewEarlier || (firstNew === undefined ? !hasLatest() : !seen.includes(firstNew));
-    if (isAwaitingFirstNew) {
-      return;
-    }
-    const last = seen.at(-1);
-    const isAllSeen = !room.hasLater && last === items.at(-1)?.index;
-    const lowest = isAllSeen ? room.entries.newest : endOf(viewport.shown.find(({ index }) => index === last));
-    chat.rooms.reading.markRead(room.name, lowest + 1);
-    if (viewport.isAtEnd) {
-      const others = pending.filter(({ key }) => key !== chat.me).map(({ index }) => index);
+    const photosIn = (row: number) => items[placeOf(items, row)]?.album?.map(({ index }) => index);
+    const seen = seenOn({
+      ...horizon(),
+      rows: confirmed,
+      hasLater: room.hasLater,
+      unread: hasUnloaded ? [room.entries.start - 1, ...unread] : unread,
+      visible: seenRows(scroller).flatMap((row) => photosIn(row) ?? row),
+      skipped,
+    });
+    isKeepingUp = seen !== null;
+    if (seen !== null) {
+      const others = pending
+        .filter(({ key, index }) => key !== chat.me && seen.waiting.includes(index))
+        .map(({ index }) => index);
+      chat.rooms.reading.markRead(room.name, seen.next);
       void (chat.announced.add(room.name, others, true) && chat.notifier.follow());
     }
   }
 
-  /** Returns false while the unread messages that the room list knows of are still loading. */
-  const hasLatest = () => room.firstNew === null || room.entries.newest >= (chat.rooms.info(room.name)?.latest?.index ?? -1);
+  /**
+   * Stops the list at the first unread message if that would begin above the screen, whether the
+   * room has just opened or many messages have arrived at once.
+   */
+  function stopAtUnread() {
+    const isJumping = (jump !== null && jump.index === wanted) || viewport.isMoving;
+    if (!isOnScreen || !room.isLoaded || scroller === null || isJumping) {
+      return;
+    } else if (hasUnloaded && passed.newest < room.entries.start - 1) {
+      // The user is offered a jump instead, because there may be very many.
+      room.firstNew = isNewEarlier || news === 0 ? room.firstNew : next;
+      return;
+    }
+    const index = unread.find((one) => isBeyond(one, passed));
+    if (index === undefined) {
+      return;
+    }
+    const row = items.findLast((one) => holds(one, index))?.index ?? index;
+    const offset = offsetOf(scroller, row);
+    const screen = { ...horizon(), rows: confirmed };
+    const isAbove = offset === null ? placeOn(screen, index) < placeOn(screen, viewport.shown[0]?.index ?? -1) : offset < -1;
+    // A single tall message that arrives is no reason to stop following the conversation.
+    const isAlone = row === (pending.at(-1) ?? items.at(-1))?.index && row !== firstNew;
+    if (!isAbove || isAlone) {
+      return;
+    }
+    const below = Math.min(BELOW, viewport.height / 4);
+    const isFirst = index === unread.find((one) => isBeyond(one, skipped));
+    isSteered = false;
+    isKeepingUp = false;
+    if (isProvisional(index)) {
+      room.firstNew = isFirst ? null : room.firstNew;
+      firstNewWaiting = isFirst ? index : undefined;
+      viewport.keepAt(scroller.scrollTop + (offset ?? 0) - below);
+    } else {
+      room.firstNew = isFirst ? index : room.firstNew;
+      viewport.keep(isFirst ? index : row, below);
+    }
+  }
 
-  /** Moves the line "New" to the first unread message, and shows it instead of the end. */
+  /** Moves the "New" divider to the first unread message, unless the user is reading elsewhere. */
   function returnToUnread() {
-    const next = chat.rooms.reading.next(room.name);
-    if (viewport.isAtEnd && unreadFrom(recent, next).length > 0) {
-      room.firstNew = next;
-      isAwaitingFirstNew = true;
-      if (firstNew !== undefined && wanted === undefined) {
-        viewport.keep(firstNew, BELOW);
-      }
+    if (viewport.isAtEnd) {
+      passed = wanted === undefined ? skipped : passed;
+      room.firstNew = unreadAmong(recent).length > 0 ? next : room.firstNew;
     }
   }
 
@@ -210,8 +276,17 @@
     }
   }
 
-  export async function toEnd() {
-    isAwaitingFirstNew = false;
+  /** Marks all messages as skipped, including those that only the room list knows of. */
+  function moveOn() {
+    passed = skipped = horizon(Math.max(room.entries.newest, (listed?.nextIndex ?? 0) - 1));
+  }
+
+  export function toEnd(): Promise<void> {
+    moveOn();
+    return showEnd();
+  }
+
+  async function showEnd() {
     wanted = undefined;
     room.closeWindow();
     viewport.follow();
@@ -232,8 +307,14 @@
   /** Jumps to the first row at or after an index, however old it is. */
   export async function go(target: number) {
     const index = isProvisional(target) ? (chat.unconfirmed.itemAt(room, target)?.index ?? target) : target;
+    // A jump leaves the messages in between unread.
+    skipped = NO_MESSAGES;
+    isKeepingUp = false;
+    isSteered = false;
     if (isProvisional(index)) {
-      await toEnd();
+      room.closeWindow();
+      passed = horizon();
+      await showEnd();
       focusRow(index);
       return;
     }
@@ -250,6 +331,7 @@
       jump = hasFailed ? { index, hasFailed } : null;
       if (!hasFailed && row !== undefined) {
         wanted = row.index;
+        passed = horizon();
         viewport.keep(row.index, BELOW);
         await tick();
         // The user may have started typing while the messages were loading.
@@ -301,9 +383,13 @@
       room.error,
       isOnScreen,
       catchingUp,
+      room.isLoaded,
+      unread,
+      hasUnloaded,
     ];
     untrack(() => {
       place();
+      stopAtUnread();
       if (room.error === '') {
         loadMore();
       }
@@ -324,15 +410,6 @@
     return () => observer.unobserve(row);
   }
 
-  // A room with unread messages opens at the first unread message.
-  let hasStarted = false;
-  $effect(() => {
-    if (!hasStarted && room.isLoaded && items.length > 0) {
-      // The first unread message may arrive only when the offline copy is replaced.
-      hasStarted = (room.savedMs === null || room.firstNew !== null) && (firstNew !== undefined || hasLatest());
-      untrack(() => firstNew !== undefined && viewport.keep(firstNew, BELOW));
-    }
-  });
   $effect(() => {
     const { target } = view;
     if (target?.room === room.name && room.isLoaded) {
@@ -356,7 +433,7 @@
     const item = items[at] ?? pending[at - items.length];
     if (item !== undefined) {
       wanted = undefined;
-      isAwaitingFirstNew = false;
+      moveOn();
       void (at < items.length ? viewport.reveal(item.index) : viewport.follow());
       await tick();
       focusRow(item.index);
@@ -512,7 +589,15 @@
           tabindex="-1"
         >
           {#if pulled?.isEnough}<span class="answers"><Icon name="reply" /></span>{/if}
-          <MessageRow {room} {item} {items} isFirstNew={false} isActive={item.index === active} isLatestOwn={false} ongo={go} />
+          <MessageRow
+            {room}
+            {item}
+            {items}
+            isFirstNew={item.index === firstNewWaiting}
+            isActive={item.index === active}
+            isLatestOwn={false}
+            ongo={go}
+          />
           {@render readBy(item.index)}
         </li>
       {/each}

@@ -26,7 +26,12 @@
 
   let { rooms, isFullWidth }: { rooms: Rooms; isFullWidth: boolean } = $props();
   let name = $derived(chat.name ?? '');
-  let listed = $derived([...rooms.list].sort((a, b) => Number(rooms.isBlocked(a)) - Number(rooms.isBlocked(b))));
+  /** Each room's last unconfirmed message, which is newer than any confirmed one. */
+  let waiting = $derived(new Map(rooms.list.map(({ name }) => [name, chat.unconfirmed.latestIn(name)])));
+  const waitingUs = ({ name }: RoomInfo) => waiting.get(name)?.timeUs ?? 0;
+  let listed = $derived(
+    [...rooms.list].sort((a, b) => Number(rooms.isBlocked(a)) - Number(rooms.isBlocked(b)) || waitingUs(b) - waitingUs(a)),
+  );
   /** The room list is a single tab stop. The arrow keys move between its rooms. */
   let stop = $derived(rooms.current?.name ?? rooms.list[0]?.name);
 
@@ -54,9 +59,10 @@
     if (failed.some((one) => one.room === room.name)) {
       return 'Not sent';
     }
-    const unconfirmed = chat.unconfirmed.inbox?.previewOf(room.name);
+    const unconfirmed = waiting.get(room.name)?.waiting.entry;
     if (unconfirmed !== undefined) {
-      return unconfirmed;
+      const author = unconfirmed.key === chat.me ? 'You' : chat.people.shown(unconfirmed.key);
+      return `Unconfirmed: ${previewOf(decodeContent(unconfirmed.content), author)}`;
     }
     if (room.latest === null) {
       return isEmpty(room) ? 'No messages to show' : room.access === 'public' ? 'Public room' : 'Private room';
@@ -129,10 +135,10 @@
                   {shownTitle(chat, room)}
                 </bdi>{:else}<PersonName key={room.direct.key} claimed={room.direct.name} />{/if}
             </b>
-            {#if room.latest === null && (!isEmpty(room) || room.createdUs === 0)}
+            {#if waitingUs(room) === 0 && room.latest === null && (!isEmpty(room) || room.createdUs === 0)}
               <span></span>
             {:else}
-              {const timeUs = $derived(room.latest?.timeUs ?? room.createdUs)}
+              {const timeUs = $derived(waitingUs(room) || (room.latest?.timeUs ?? room.createdUs))}
               <time datetime={machineTime(timeUs)}>{shortTime(timeUs, now.ms)}</time>
             {/if}
             <p class="cut" dir={directionOf(preview(room))}>{preview(room)}</p>

@@ -113,13 +113,31 @@ export class Rooms {
   }
 
   #confirmedUnread({ name, nextIndex, unread, mentions, latest, floor = 0 }: RoomInfo): number {
-    const entries = this.#rooms.get(name)?.isClosed ? 0 : Math.min(this.reading.newIn(name, nextIndex), nextIndex - floor);
+    const room = this.#rooms.get(name);
+    const from = Math.max(floor, this.reading.next(name));
+    const others = room?.isLoaded ? this.#notNewIn(room, from, nextIndex) : 0;
+    const entries = room?.isClosed ? 0 : Math.max(0, nextIndex - from - others);
     if (this.#source.version === 1) {
       return entries; // In rules version 1, every entry is a message.
     }
     // The replicas' count may date from before the newest message was read.
     const isRead = latest !== null && latest.index < this.reading.next(name) && mentions === 0;
     return isRead ? 0 : Math.min(entries, unread ?? 0);
+  }
+
+  /**
+   * Counts the loaded entries in a range that are nothing to read, such as reactions. The replicas'
+   * count dates from before the user read a part of the room, so it is only an upper limit.
+   */
+  #notNewIn({ entries }: Room, from: number, end: number): number {
+    let count = 0;
+    for (let index = Math.max(from, entries.first); index < Math.min(end, entries.newest + 1); index += 1) {
+      const item = entries.item(index);
+      const entry = entries.at(index)?.entry;
+      const isNew = item?.kind === 'message' ? !item.isDeleted : entry?.notify.includes(this.#me) && countsAsNew(entry, this.#me);
+      count += Number(!isNew || entry?.key === this.#me);
+    }
+    return count;
   }
 
   /** Another device has read up to this index, so the "New" line moves there or disappears. */

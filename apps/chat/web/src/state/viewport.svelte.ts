@@ -103,13 +103,13 @@ export class Viewport<T extends { index: number }> {
    * Chooses the scroll anchor: the previous anchor if it is still visible, and otherwise a row with
    * a measured height.
    */
-  #anchorAt(edge: number): { index: number; below: number } | null {
+  #anchorAt(edge: number): { index: number; below: number } {
     const { items } = this.#layout;
     const isInSight = (place: number) => this.#rows.top(place) >= edge && this.#rows.top(place) < edge + this.height;
     const before = this.#anchor === null ? -1 : placeOf(items, this.#anchor.index);
     const place = before >= 0 && isInSight(before) ? before : this.#rows.firstKnown(this.#rows.at(edge), edge + this.height);
-    const item = items[place];
-    return item === undefined ? null : { index: item.index, below: this.#rows.top(place) - edge };
+    // A list without rows can still scroll, because other content follows them.
+    return { index: items[place]?.index ?? 0, below: this.#rows.top(place) - edge };
   }
 
   /** Anchors the list to its end, so that new rows stay visible. */
@@ -124,6 +124,12 @@ export class Viewport<T extends { index: number }> {
     this.isAtEnd = false;
     this.isMoving = false;
     this.#anchor = { index, below };
+  }
+
+  /** Anchors the list at this scroll offset, which may lie beyond its rows. */
+  keepAt(top: number): void {
+    const { index, below } = this.#anchorAt(top);
+    this.keep(index, below);
   }
 
   /** Scrolls as little as necessary to make this row visible. */

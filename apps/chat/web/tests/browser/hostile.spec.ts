@@ -150,8 +150,11 @@ test('the web app loads more missed messages than fit in one response, and accus
   const missed = Array.from({ length: 120 }, (_, at) => `missed ${at}`);
   await sayUnheard(missed);
   await gateways.say('lobby', 'last');
-  await expect(texts(page).last()).toHaveText('last');
-  await page.locator('.log').focus();
+  await expect(lines(page, 'missed 0').locator('.new')).toBeInViewport();
+  await expect(async () => {
+    await page.locator('.log').press('End');
+    await expect(texts(page).last()).toHaveText('last', { timeout: 200 });
+  }).toPass();
   await page.keyboard.press('Home');
   await expect(texts(page).first()).toHaveText('first');
   await expect(texts(page).nth(1)).toHaveText('missed 0');

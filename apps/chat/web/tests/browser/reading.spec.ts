@@ -37,6 +37,15 @@ async function fill(room: string, count: number): Promise<void> {
   }
 }
 
+/** Many messages at once stop the list at the first unread one, so this moves on to the last. */
+async function fillAndRead(page: Page, count: number): Promise<void> {
+  await fill('lobby', count);
+  await expect(row(page, 'Lobby')).toContainText(`line ${count - 1}`);
+  await page.locator('.log').press('End');
+  await expect(lines(page, `line ${count - 1}`)).toBeInViewport();
+  await expect(page).toHaveTitle('Outvote');
+}
+
 const row = (page: Page, room: string) => page.locator('.room-row', { hasText: room });
 /** They come while the page is closed: an open one would read them. */
 async function findOnReturn(page: Page, messages: readonly Shown[]): Promise<void> {
@@ -130,11 +139,7 @@ test('a hundred thousand messages load by scrolling, and only the visible ones a
 });
 
 test('a room that stays open for weeks keeps the newest messages, and loads older ones on demand', async ({ page }) => {
-  await fill('lobby', 150);
-  await expect(lines(page, 'line 149')).toBeVisible();
-  // What was not read yet would be where the room begins.
-  await expect(row(page, 'Lobby')).toContainText('line 149');
-  await expect(page).toHaveTitle('Outvote');
+  await fillAndRead(page, 150);
   await page.reload();
   await expect(lines(page, 'line 149')).toBeVisible();
   await expect(composer(page)).toBeFocused();
@@ -218,11 +223,7 @@ test('the Enter that ends a composition sends nothing', async ({ page }) => {
 
 test('a user who has scrolled up is told of new messages, and sees their own', async ({ page }) => {
   const grace = await gateways.addUser('grace');
-  await fill('lobby', 60);
-  await expect(lines(page, 'line 59')).toBeVisible();
-  // They count as read a moment after they are shown.
-  await expect(row(page, 'Lobby')).toContainText('line 59');
-  await expect(page).toHaveTitle('Outvote');
+  await fillAndRead(page, 60);
   await scrollTo(page, 100);
   await expect.poll(() => left(page)).toBeGreaterThan(100);
   const place = await lines(page).first().boundingBox();

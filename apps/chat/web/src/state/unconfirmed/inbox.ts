@@ -142,14 +142,6 @@ export class Inbox {
     return entries.flatMap((entry) => (withdrawn.some((one) => isEntryOf(one, entry)) ? entry.index : []));
   }
 
-  /** Returns the room list's line about a room's newest unconfirmed message, if it has one. */
-  previewOf(room: string): string | undefined {
-    const last = this.rowsOf(room, []).findLast(({ waiting }) => waiting.state === 'waiting');
-    return (
-      last && `Unconfirmed: ${last.key === this.#chat.me ? 'You' : this.#chat.people.shown(last.key)}: ${last.text.slice(0, 80)}`
-    );
-  }
-
   #loadedFrom(room: string, from: number): Entry[] {
     const loaded = from === Infinity ? undefined : this.#chat.rooms.opened.find(({ name }) => name === room)?.entries;
     return loaded?.recent.flatMap(({ index }) => (index >= from && loaded.at(index)?.entry) || []) ?? [];

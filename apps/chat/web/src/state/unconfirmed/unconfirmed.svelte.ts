@@ -90,6 +90,16 @@ export class Unconfirmed {
     return { waiting: this.#rowsIn(name, room).filter(isStanding), withdrawn: this.inbox?.withdrawnIn(name) ?? [] };
   }
 
+  /**
+   * Returns the last unconfirmed message of a room, for the room list. This device's own one counts
+   * only if it has to wait, because otherwise it is confirmed in a moment.
+   */
+  latestIn(name: string): WaitingRow | undefined {
+    const room = this.#chat.rooms.opened.find((one) => one.name === name);
+    const rows = this.#rowsIn(name, room).filter(isStanding);
+    return rows.some(({ waiting: { own } }) => own === null || own.isHandedOver || this.lacksQuorum) ? rows.at(-1) : undefined;
+  }
+
   #rowsIn(name: string, room: Room | undefined): WaitingRow[] {
     const { me, sender } = this.#chat;
     const entries = room?.entries;
