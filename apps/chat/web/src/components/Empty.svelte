@@ -1,6 +1,6 @@
 <script lang="ts">
   import { copy } from '../lib/browser/copy.ts';
-  import { LOBBY } from '../lib/chat/rooms.ts';
+  import { hasRandomName, isDirect, LOBBY } from '../lib/chat/rooms.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { baseUrl, isLocal } from 'outvote-client/browser';
   import { sentence } from '../lib/text/english.ts';
@@ -19,6 +19,7 @@
   const COPIED_MS = 2_000;
   let info = $derived(chat.rooms.info(room.name));
   let direct = $derived(info?.direct);
+  let wasMember = $derived(chat.encryption.marks.of(room.name)?.seen !== undefined || chat.rooms.reading.hasPosition(room.name));
   /** Whether anyone can join with only the room's URL, without an invitation. */
   let isPublic = $derived(info?.access === 'public' && !chat.isInviteOnly);
   let hasLink = $derived(isPublic || (info?.role ?? 'member') !== 'member');
@@ -54,8 +55,14 @@
     {#if room.isClosed && room.isBanned}
       <h2>You cannot read this room</h2>
       <p>{escapeName(sentence(room.error))}</p>
+    {:else if room.isClosed && wasMember}
+      <h2>You are no longer in this room</h2>
+      <p>To come back, ask a member for an invitation.</p>
     {:else if room.isClosed}
-      <h2>The room “<bdi>{escapeName(room.name)}</bdi>” is private or does not exist</h2>
+      <h2>
+        {#if hasRandomName(room.name) || isDirect(room.name)}This room{:else}The room “<bdi>{escapeName(room.name)}</bdi>”{/if}
+        is private or does not exist
+      </h2>
       <p>Look for it in the list, or ask for an invitation.</p>
     {:else}
       <h2>Messages could not be loaded</h2>

@@ -166,6 +166,7 @@ export class Chat {
     this.rooms.unconfirmed = (room) => this.unconfirmed.inbox?.unreadIn(room) ?? [];
     this.rooms.isBlocked = ({ direct }) => direct !== null && blocked.has(direct.key);
     this.encryption = source.opener = new EncryptedRooms(this);
+    this.rooms.onListed = (listed) => this.encryption.forgetUnlisted(listed);
     this.rooms.appearances.encrypted = (room) => this.encryption.marks.of(room)?.title;
     this.sender = new ChatSender(client, cluster, {
       ...this.unconfirmed.senderOptions(),

@@ -4,6 +4,7 @@ import { bytesOf, fromHex, wellFormed } from 'outvote-client/encoding';
 import { decodeContent, encodeContent, encodeDeletedImport } from '../lib/chat/content.ts';
 import { recipientsOf } from '../lib/chat/moderation.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
+import { plainTitle } from '../lib/chat/titles.ts';
 import { submitOperation, openDirectMessage } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
 import { closeRoom } from './navigation.ts';
@@ -43,7 +44,8 @@ export async function report(chat: Chat, room: Room, item: MessageItem, reason: 
   const { index, key, text, author } = item;
   const name = chat.people.nameOf(key) || author;
   const secret = room.entries.at(index)?.entry.secret;
-  const where = (chat.encryption.isRoomEncrypted(room.name) && chat.rooms.appearances.of(room.name)?.title) || room.name;
+  const isEncrypted = chat.encryption.isRoomEncrypted(room.name);
+  const where = isEncrypted ? chat.rooms.appearances.of(room.name)?.title || plainTitle(room.name) : room.name;
   const summary = `reports message ${index} of ${where}, by ${name}: "${[...text].slice(0, MAX_QUOTED).join('')}"`;
   const reported = { room: room.name, index };
   const content = encodeContent({

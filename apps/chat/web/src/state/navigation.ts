@@ -58,6 +58,7 @@ export function showRoom(chat: Chat, name: string | null): void {
 export function closeRoom(chat: Chat, name: string): void {
   const wasOpen = chat.rooms.current?.name === name;
   chat.rooms.forget(name);
+  chat.encryption.forget(name);
   saveDraft(name, { text: '', reply: null }, draftStore());
   savePollDraft(name, null, draftStore());
   if (wasOpen) {

@@ -47,6 +47,8 @@ export class Rooms {
   unconfirmed: (room: string) => readonly Pick<Entry, 'notify'>[] = () => [];
   /** Returns true for the direct messages of a person whom the user has blocked. */
   isBlocked: (room: RoomInfo) => boolean = () => false;
+  /** Called with each complete list from the replicas. */
+  onListed: (listed: readonly RoomInfo[]) => void = () => undefined;
   readonly #services: RoomServices;
   readonly #source: ChatSource;
   readonly #me: string;
@@ -208,6 +210,7 @@ export class Rooms {
       const listed = await this.#list();
       // On the first visit this marks everything as read, so that nothing needs to be counted.
       this.reading.take(listed);
+      this.onListed(listed);
       const whole =
         this.#source.version > 1 ? this.#count(listed).then((all) => this.#applyOverrides(all)) : this.#preview(listed);
       await this.appearances.follow(listed);

@@ -150,7 +150,9 @@ test('a private room is hidden until the user is invited, and a removed user’s
   await post(owner, 'only us');
   for (const room of ['cellar', new URL(owner.url()).hash.slice(1)]) {
     await openRoom(guest, room);
-    await expect(guest.locator('main')).toContainText(`The room “${room}” is private or does not exist`);
+    await expect(guest.locator('main')).toContainText(
+      `${room === 'cellar' ? 'The room “cellar”' : 'This room'} is private or does not exist`,
+    );
   }
   await expect(composer(guest)).toHaveCount(0);
   await owner.getByRole('button', { name: 'Invite', exact: true }).click();

@@ -43,5 +43,6 @@ test('rejections that share an error code are told apart by their message', () =
 
 test('any other rejection keeps its message, without the placeholders of a concealed operation', () => {
   assert.equal(describe('newer-code', 'only an owner of the room "…" may do that'), 'only an owner of this room may do that');
+  assert.equal(describe('newer-code', `the room "${'f0'.repeat(16)}" is full`), 'this room is full');
   assert.equal(describe('newer-code', 'there is no room "attic"'), 'there is no room "attic"');
 });

@@ -6,7 +6,7 @@ import { escapeName } from '../text/escape.ts';
 import { skeletonOf } from '../text/lookalike-names.ts';
 import type { Content, File } from './content.ts';
 import type { People } from './people.ts';
-import { hasRandomName, LOBBY, type Appearance, type RoomInfo } from './rooms.ts';
+import { hasRandomName, isDirect, LOBBY, type Appearance, type RoomInfo } from './rooms.ts';
 
 const MAX_CHARACTERS = 120;
 
@@ -59,7 +59,7 @@ export function shownTitle({ people, rooms }: Naming, room: Pick<RoomInfo, 'name
 
 /** Returns the default title of a room that was never renamed. */
 export function plainTitle(name: string): string {
-  return name === LOBBY ? 'Lobby' : hasRandomName(name) ? 'Private room' : name;
+  return name === LOBBY ? 'Lobby' : hasRandomName(name) ? 'Private room' : isDirect(name) ? 'Direct message' : name;
 }
 
 /**

@@ -65,9 +65,13 @@ const TRANSLATIONS: readonly (readonly [string, string, string])[] = [
   ['state-damaged', '', 'a machine is repairing its data. Try again'],
 ];
 
-/** Rewords the rejection of a concealed operation, in which replicas replace each name with "…". */
+/**
+ * Rewords the rejection of a concealed operation, in which replicas replace each name with "…". The
+ * ID of an encrypted room means nothing to the user, so it is left out too.
+ */
 function withoutPlaceholders(refusal: string): string {
   return refusal
+    .replace(/room "(?:[0-9a-f]{32}|@[0-9a-f]{64})"/g, 'room "…"')
     .replace(/the (room|name) "…"/g, 'this $1')
     .replace('the key …', 'this person')
     .replace('a room "…"', 'such a room')

@@ -86,13 +86,22 @@ export class Marks {
     }
   }
 
-  /** Deletes every room's title, and keeps the records that prevent a downgrade. */
-  forgetTitles(): void {
-    for (const place of Object.keys(localStorage).filter((name) => name.startsWith(this.#prefix))) {
-      saveSetting(place, { ...(readSetting(place) as Mark | null), title: undefined });
+  /** The rooms whose titles are stored. */
+  get titled(): string[] {
+    const places = Object.keys(localStorage).filter((name) => name.startsWith(this.#prefix));
+    return places.map((place) => place.slice(this.#prefix.length)).filter((room) => this.of(room)?.title !== undefined);
+  }
+
+  /** Deletes these rooms' titles, and keeps the records that prevent a downgrade. */
+  forgetTitles(rooms = this.titled): void {
+    for (const room of rooms) {
+      const stored = readSetting(this.#prefix + room) as Mark | null;
+      if (stored !== null) {
+        saveSetting(this.#prefix + room, { ...stored, title: undefined });
+        this.#known.delete(room);
+        this.#news.value = {};
+      }
     }
-    this.#known.clear();
-    this.#news.value = {};
   }
 
   accept(room: string, accepted = this.of(room)?.accepted ?? 0): void {

@@ -11,7 +11,7 @@ import type { CheckedLists } from '../devices/checked-lists.ts';
 import { decryptAll, showsEncryption, withVerifiedNames } from './decryption.ts';
 import { Devices } from './devices.ts';
 import { directRoom } from './digests.ts';
-import { Marks } from './marks.ts';
+import { Marks, type TitleRecord } from './marks.ts';
 import { readEncryptionStates } from './responses.ts';
 import { EncryptedRoom, type RoomContext } from './room.ts';
 
@@ -161,6 +161,29 @@ export class RoomDecryptor implements Decryptor {
         await this.#chat.source.entries(room.name, { after: rotation.index - 1, limit: TITLE_WITHIN });
       }
     }
+  }
+
+  /**
+   * Returns a room's title for passing it on, unless this device may have missed a renaming. Each
+   * renaming comes with a new key, so the device must have every key since the title's, and have
+   * looked under those that others made.
+   */
+  async currentTitle(room: EncryptedRoom): Promise<TitleRecord | undefined> {
+    const stored = () => this.marks.of(room.name)?.title;
+    const later = () => room.checked.rotations.slice(stored()?.rotation ?? Infinity);
+    // A guest has only the title in the link, which the other members correct if it is outdated.
+    if (stored()?.number === 0) {
+      return stored();
+    } else if (later().length > 1 || later().some(({ person }) => person !== this.#chat.me)) {
+      await this.#seekTitle(room);
+    }
+    return later().every(({ id }) => room.keys.has(id)) ? stored() : undefined;
+  }
+
+  /** Forgets the title and the preview of a room in which the user no longer is. */
+  forget(room: string): void {
+    this.marks.forgetTitles([room]);
+    this.#previews.delete(room);
   }
 
   /**

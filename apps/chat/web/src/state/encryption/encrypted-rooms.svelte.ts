@@ -3,6 +3,7 @@
 import { RejectedError, type Signer } from 'outvote-client/core';
 import { bytesOf, toHex } from 'outvote-client/encoding';
 import type { RoomInfo } from '../../lib/chat/rooms.ts';
+import { MAX_ROOMS } from '../../lib/chat/source.ts';
 import { readEncryptionStates, type EncryptionState } from '../../lib/encryption/responses.ts';
 import { guestMark, NO_ID } from '../../lib/encryption/digests.ts';
 import type { Chat } from '../chat.svelte.ts';
@@ -65,6 +66,20 @@ export class EncryptedRooms extends RoomDecryptor {
         .catch(() => undefined);
     }
     return listed;
+  }
+
+  /** Forgets the rooms that the user has left on any device, or was removed from. */
+  forgetUnlisted(listed: readonly RoomInfo[]): void {
+    const { hasDevices, isOutside, rooms } = this.#chat;
+    for (const name of hasDevices && !isOutside && listed.length < MAX_ROOMS ? this.marks.titled : []) {
+      // A room that is being created or joined is not listed yet, and has no title of its own.
+      const { title, seen } = this.marks.of(name) ?? {};
+      if (title !== undefined && seen !== undefined && title.index >= 0 && !listed.some((room) => room.name === name)) {
+        // A room that is still on the screen keeps its heading until the next reload.
+        rooms.appearances.restore(new Map([[name, title]]));
+        this.forget(name);
+      }
+    }
   }
 
   protected override onFollowed(rooms: readonly EncryptedRoom[]): void {

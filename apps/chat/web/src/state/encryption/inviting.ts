@@ -175,7 +175,7 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
 
 /** Admits people by their keys. With `hasHistory` even existing members get all room keys. */
 export async function admitMember(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
-  const { devices, marks } = chat.encryption;
+  const { devices } = chat.encryption;
   const sealing = encryptorOf(chat);
   const sharing = await chat.encryption.loadSharing();
   const room = chat.encryption.room(name);
@@ -198,7 +198,7 @@ export async function admitMember(chat: Chat, name: string, people: readonly str
     hasHistory && people.includes(person) && room.held(1, firstKey - 1).length > 0;
   const errorText = await attempt(chat, async () => {
     if (room.number > 0 && (await sealing.refresh(room))?.isOutdated) {
-      const title = marks.of(name)?.title;
+      const title = await chat.encryption.currentTitle(room);
       await (title === undefined ? sealing.rotate(room) : sealing.sendTitle(room, title).end);
     }
     const entries = hasHistory && room.number > 0 ? (await room.next()).seats : [];
