@@ -260,7 +260,7 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     try {
       const spreadMs = Math.min(TITLE_US / 1_000, CORRECTION_MS * (room.checked.seats.length - 2));
       await new Promise((resolve) => setTimeout(resolve, Math.random() * spreadMs));
-      const title = encryption.marks.of(room.name)?.title;
+      const title = await encryption.currentTitle(room);
       const following = (rooms.info(room.name)?.nextIndex ?? 0) - (room.checked.rotations.at(-1)?.index ?? 0);
       if (title === undefined || !room.hasStaleTitle || id !== newestId(room.checked)) {
         return;
@@ -290,7 +290,10 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     if (content[0] === TITLE) {
       this.#titled.add(id);
     } else if (title !== undefined && title.rotation < number && isDue && !this.#titled.has(id)) {
-      await this.sendTitle(room, title).kept;
+      const current = await this.#chat.encryption.currentTitle(room);
+      if (current !== undefined && current.rotation < number && !this.#titled.has(id)) {
+        await this.sendTitle(room, current).kept;
+      }
     }
   }
 }
