@@ -68,6 +68,7 @@
     isBusy = true;
     invitationFlow.errorText = '';
     const { invitation } = invitationFlow;
+    chat.devices.expectCode();
     const { end, room } = invitation === null ? await register(wanted) : await invitationFlow.redeem(chat, invitation, wanted);
     if (end.kind === 'agreed') {
       // Replicas normalize names. Their reply to redeeming an invitation omits the normalized name,

@@ -363,9 +363,7 @@ export class Chat {
     this.isNew = true;
     this.#named(name);
     this.open(room ?? namedRoom() ?? LOBBY);
-    if (this.devices.wantsCode) {
-      view.dialog = { kind: 'recovery' };
-    }
+    this.devices.offerCode();
     await this.rooms.refresh();
   }
 

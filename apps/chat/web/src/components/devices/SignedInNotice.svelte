@@ -13,10 +13,13 @@
   let { signInRecord, others } = $derived(devices);
   const evictsStorage = storageEvictingBrowser(navigator) !== null;
   let name = $derived(escapeName(chat.name ?? ''));
+  let lacksKeys = $derived(chat.rooms.list.some((room) => (chat.encryption.known(room.name)?.missing.length ?? 0) > 0));
+  /** The other device shares its room keys only while it is open. */
+  let isAwaitingKeys = $derived(!chat.rooms.hasListed || lacksKeys);
 
   $effect(() => {
     const timer =
-      signInRecord?.by === 'device' && !evictsStorage ? setTimeout(() => (devices.signInRecord = null), NOTICE_MS) : undefined;
+      signInRecord?.by === 'device' && !evictsStorage && !isAwaitingKeys ? setTimeout(() => (devices.signInRecord = null), NOTICE_MS) : undefined;
     return () => clearTimeout(timer);
   });
 
@@ -29,6 +32,7 @@
   <p class="told" role="status">
     {#if signInRecord.by === 'device'}
       This {deviceTypeOf(labelOf(navigator))} is now linked to your account, <bdi>{name}</bdi>.
+      {#if isAwaitingKeys}Keep the chat open on your other device until your encrypted rooms can be read here.{/if}
     {:else}
       Welcome back, <bdi>{name}</bdi>.
       {#if signInRecord.outvoted}

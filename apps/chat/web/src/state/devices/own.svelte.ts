@@ -9,6 +9,7 @@ import { type CodeUse, type DeviceRecord, DeviceChain } from '../../lib/devices/
 import { DAY_US } from '../../lib/devices/list-rules.ts';
 import { saveSetting, readSetting } from '../../lib/storage/settings.ts';
 import type { Chat } from '../chat.svelte.ts';
+import { view } from '../view.svelte.ts';
 import type { RoomPins } from './room-pins.svelte.ts';
 import type { DeviceSync } from './sync.ts';
 
@@ -165,6 +166,7 @@ export class OwnDevices {
       this.mine = mine;
       this.block = mark;
       this.#notify();
+      this.offerCode();
       this.#checkSignedLists(this.lists).catch(() => undefined);
       if (this.others.length > 0 || this.signInRecord !== null) {
         this.notebook().catch(() => (this.#notebook = null));
@@ -174,7 +176,7 @@ export class OwnDevices {
       }
     } catch {
       // Retry the query later, unless this key has no name.
-      this.block = this.#chat.name === null ? mark : -1;
+      this.block = this.#chat.name === null && readSetting(this.place('code-due')) === null ? mark : -1;
     }
   }
 
@@ -295,6 +297,23 @@ export class OwnDevices {
   /** True if the user has saved no recovery code, and has not said that they want none. */
   get wantsCode(): boolean {
     return !this.#chat.committee.demo && this.lists !== null && !this.hasCode && !this.#isCodeDeclined;
+  }
+
+  /**
+   * Records that this device is about to register, so that its user gets a recovery code even if a
+   * slow connection or a reload interrupts the first steps.
+   */
+  expectCode(): void {
+    saveSetting(this.place('code-due'), true);
+  }
+
+  /** Shows a new user's recovery code, as soon as that is possible and interrupts nothing. */
+  offerCode(): void {
+    const place = this.place('code-due');
+    if (this.#chat.name !== null && this.lists !== null && view.dialog === null && !view.isTyping && readSetting(place) === true) {
+      localStorage.removeItem(place);
+      view.dialog = this.wantsCode ? { kind: 'recovery' } : null;
+    }
   }
 
   declineCode(): void {

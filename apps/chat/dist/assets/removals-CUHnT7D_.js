@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-B59-8aQ8.js";
