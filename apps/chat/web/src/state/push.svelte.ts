@@ -19,7 +19,7 @@ import { endSubscription, updateSubscription } from '../lib/push/subscription.ts
 import { pushTag } from '../lib/push/tags.ts';
 import { Pins } from '../lib/storage/scope.ts';
 import { isAppStorable, registerWorker, WORKER_QUERY } from '../lib/browser/service-worker.ts';
-import { onSettingSaved, readSetting, saveText } from '../lib/storage/settings.ts';
+import { onSettingSaved, saveText } from '../lib/storage/settings.ts';
 import { blocked } from './blocked.svelte.ts';
 import type { Chat } from './chat.svelte.ts';
 import { notificationSettings } from './notification-settings.svelte.ts';
@@ -161,7 +161,7 @@ export class Push {
   });
 
   #describe(): PageState | null {
-    const { me: person, device, devices, committeeFollower, people, rooms, source } = this.#chat;
+    const { me: person, device, committeeFollower, people, rooms, source } = this.#chat;
     if (!this.#isCurrent || !this.#isWanted) {
       return null;
     }
@@ -172,7 +172,6 @@ export class Push {
       description: formatJson(committeeFollower.description),
       block: source.mark,
       names: people.all,
-      lastNote: (readSetting(devices.place('notebook')) as { last: number } | null)?.last ?? -1,
       handledByPage: new Map(rooms.list.map(({ name, nextIndex }) => [name, nextIndex])),
     };
   }

@@ -9,7 +9,6 @@ import { readRooms } from '../lib/chat/responses.ts';
 import { type Appearance, latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import { MAX_ROOMS, MAX_SEEN } from '../lib/chat/source.ts';
 import { previewOf, shownTitle } from '../lib/chat/titles.ts';
-import { notesIn } from '../lib/devices/notes.ts';
 import { MarkChecks } from '../lib/read-marks/checks.ts';
 import { decodeMark } from '../lib/read-marks/format.ts';
 import { MarkTransport } from '../lib/read-marks/transport.ts';
@@ -62,23 +61,13 @@ async function adoptMarks(session: Session, state: SharedState): Promise<void> {
   }
 }
 
-/** Does the same for devices with an earlier release, which write notes instead of marks. */
-async function adoptNotes({ encryption, rooms }: Session, state: SharedState): Promise<void> {
-  if ((rooms.info(encryption.notebook)?.nextIndex ?? 0) > state.lastNote + 1) {
-    const { contents, last } = await encryption.notes(state.lastNote);
-    const read = contents.flatMap(notesIn).flatMap((note) => (note.kind === 'read' ? [[note.room, note.next] as const] : []));
-    saveReadPositions(state.cluster, localStorage, read);
-    state.lastNote = last;
-  }
-}
-
 /** Returns the rooms with unread entries, as the replicas count them from the read positions. */
 async function unreadRooms(session: Session, state: SharedState): Promise<{ rooms: RoomInfo[]; read: ReadPositions }> {
   const load = () => loadReadPositions(state.cluster, localStorage) ?? new Map<string, number>();
   const sent = new Map([...load()].slice(-MAX_SEEN));
   session.rooms.list = await listRooms(session, sent);
   // Without the other devices' read positions, a message is at worst announced needlessly.
-  await Promise.allSettled([adoptMarks(session, state), adoptNotes(session, state)]);
+  await adoptMarks(session, state).catch(() => undefined);
   const read = load();
   const behind = session.rooms.list.filter(({ name, nextIndex }) => nextIndex > (read.get(name) ?? 0));
   const positions = new Map(behind.slice(0, MAX_SEEN).map(({ name }) => [name, read.get(name) ?? 0]));

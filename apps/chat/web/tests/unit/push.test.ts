@@ -159,7 +159,7 @@ test('reports of a lost subscription renew it at most once a day', async (contex
 });
 
 const page = (more: Partial<PageState> = {}): PageState => ({
-  ...{ cluster: CLUSTER, person: PERSON, device: PERSON, description: '{}', block: 5, names: [], lastNote: -1 },
+  ...{ cluster: CLUSTER, person: PERSON, device: PERSON, description: '{}', block: 5, names: [] },
   handledByPage: new Map(),
   ...more,
 });

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { NO_END_US, until } from '../../src/lib/chat/restrictions.ts';
 import { describeRejection } from '../../src/lib/client/rejections.ts';
 
 const describe = (code: string, message: string) => describeRejection({ code, message });
@@ -11,7 +12,14 @@ const vectors = JSON.parse(readFileSync('../tests/rejections.json', 'utf8')) as 
 
 test('rejections are worded as in the vectors that the Rust tests share', () => {
   assert.ok(vectors.length > 0);
-  for (const { code, message, web } of vectors) assert.equal(describe(code, message), web);
+  // The web app shows a time in the user's time zone.
+  const local = (text: string) => text.replace(/ until (\S+) (\S+) UTC/, (_, day, time) => until(Date.parse(`${day}T${time}Z`) * 1_000));
+  for (const { code, message, web } of vectors) assert.equal(describe(code, message), local(web));
+});
+
+test('a ban without an end names no time', () => {
+  const end = new Date(NO_END_US / 1_000).toISOString().slice(0, 16).replace('T', ' ');
+  assert.equal(describe('banned', `banned from the room "a" until ${end} UTC: ask`), 'a ban from this room applies');
 });
 
 test('every error code of the chat has a translation', () => {

@@ -3,13 +3,16 @@
  * they can never change, and many of them are written for programmers.
  */
 
+import { until } from '../chat/restrictions.ts';
+
 const OUTDATED = 'this version of the app cannot do that. Reload the page';
 const OUT_OF_ORDER = 'the request got out of order. Try again';
 const CHANGED = 'somebody else made a change at the same moment. Try again';
 
 /**
  * Each row has an error code, a regular expression for the original message, and the text to show,
- * in which `$1` is the expression's group. The first row that matches is used.
+ * in which `$1` is the expression's group, and `$until` that group as the end of a mute or a ban.
+ * The first row that matches is used.
  */
 const TRANSLATIONS: readonly (readonly [string, string, string])[] = [
   ['no-such-room', '', 'this room does not exist, or you have no access to it'],
@@ -25,9 +28,9 @@ const TRANSLATIONS: readonly (readonly [string, string, string])[] = [
   ['not-the-owner', '', 'only this room’s owner can do that'],
   ['not-allowed', '^only an owner', 'only this room’s owners can do that'],
   ['not-allowed', '^only a moderator', 'only this room’s owners and moderators can do that'],
-  ['muted', '.* until (.*UTC)', 'you are muted in this room until $1'],
-  ['banned', 'room "lobby" until (.*UTC)', 'a ban from the lobby closes all public rooms until $1'],
-  ['banned', '.* until (.*UTC)', 'a ban from this room applies until $1'],
+  ['muted', '.* until (.*UTC)', 'you are muted in this room$until'],
+  ['banned', 'room "lobby" until (.*UTC)', 'a ban from the lobby closes all public rooms$until'],
+  ['banned', '.* until (.*UTC)', 'a ban from this room applies$until'],
   ['last-owner', '', 'make somebody else an owner first'],
   ['not-gone', '', 'this room has an owner who was active in the last 30 days. Ask them instead'],
   ['room-is-sealed', '', 'a direct message is for two people. Create a room instead'],
@@ -78,12 +81,20 @@ function withoutPlaceholders(refusal: string): string {
     .replace('no room "…"', 'no such room');
 }
 
+/** Converts a time such as "2027-01-11 21:00 UTC" to the form that the other screens show. */
+function localEnd(utc: string): string {
+  const endMs = Date.parse(utc.replace(' UTC', 'Z').replace(' ', 'T'));
+  // Replicas cut off the seconds, which an indefinite ban needs in order to be recognised.
+  return Number.isNaN(endMs) ? ` until ${utc}` : until((endMs + 59_999) * 1_000);
+}
+
 /** Returns the reason for a rejection in lower case and without a full stop. */
 export function describeRejection({ code, message }: { code: string; message: string }): string {
   for (const [known, pattern, text] of TRANSLATIONS) {
     const match = known === code ? new RegExp(pattern).exec(message) : null;
     if (match !== null) {
-      return text.replace('$1', match[1] ?? '');
+      const group = match[1] ?? '';
+      return text.replace('$1', group).replace('$until', () => localEnd(group));
     }
   }
   return withoutPlaceholders(message);

@@ -26,8 +26,6 @@ export type SharedState = {
   block: number;
   /** The names that the page knows. A name that looks like one of them gets a key tag. */
   names: { key: string; name: string }[];
-  /** The index of the last entry that was read from the user's device synchronisation room. */
-  lastNote: number;
   /** The page's `localStorage` items. */
   items: Items;
   /** The items that the worker has changed since. */
