@@ -68,16 +68,16 @@ export async function exportRoom(chat: Chat, name: string, { title, hasReceipts,
     access,
     messages: messages.map((item) => messageJson(name, item, entryOf(room, item), polls.get(item.index), saved.get(item.index))),
   };
+  const locked = undeleted.map(({ index }) => index).filter((index) => room.entries.at(index)?.entry.locked !== undefined);
   const entries = [
     // Only the transcript has the unconfirmed messages, because an import would post them again.
-    { name: 'messages.txt', content: transcript([...items, ...unconfirmed], polls) },
+    { name: 'messages.txt', content: transcript([...items, ...unconfirmed], polls, new Set(locked)) },
     { name: 'messages.json', content: `${JSON.stringify(json, null, 2)}\n` },
     ...[...files, ...receipts].filter((entry) => entry !== null),
   ];
   saveBytes(zip(entries), `${title.replace(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');
-  const locked = messages.filter(({ index }) => room.entries.at(index)?.entry.locked !== undefined).map(() => null);
   const missing = [
-    ...leftOut(locked, 'message'),
+    ...(locked.length === 0 ? [] : [plural(locked.length, 'message')]),
     ...leftOut(files, 'file'),
     ...leftOut(receipts, 'receipt'),
     ...leftOut(results, 'poll result'),

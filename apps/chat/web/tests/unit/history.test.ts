@@ -245,6 +245,14 @@ test('the search has the time of writing, finds unconfirmed messages and skips w
   );
 });
 
+test('a transcript says that a message is waiting for its key', async () => {
+  const { room, message } = roomAfterNight();
+  await room.refresh();
+  const locked = { ...message(1), isUnknown: true };
+  assert.match(transcript([locked], undefined, new Set([1])), /^#1 \d\d:\d\d \(waiting for a message from ada, [^:]*\)\n$/m);
+  assert.match(transcript([locked]), /takes a newer version/);
+});
+
 test('a transcript numbers its messages, dates the delayed ones and marks the unconfirmed ones', async () => {
   const { room, waiting, message, midnightUs } = roomAfterNight();
   await room.refresh();

@@ -89,9 +89,13 @@ const escaped = (text: string) => text.replace(CONTROL, (sign) => `\\u{${sign.ch
 /**
  * Returns the text of `messages.txt`. Times are in UTC, except that imported messages keep their
  * original times. A confirmed message begins with the number by which replies cite it. `polls` has
- * the polls' results by index.
+ * the polls' results by index, and `locked` the indexes of the messages whose keys are missing.
  */
-export function transcript(items: readonly Item[], polls?: ReadonlyMap<number, ExportedPoll>): string {
+export function transcript(
+  items: readonly Item[],
+  polls?: ReadonlyMap<number, ExportedPoll>,
+  locked?: ReadonlySet<number>,
+): string {
   let heading = '';
   const lines = items.flatMap((item) => {
     const originalTimeUs = item.kind === 'message' ? item.originalTimeUs : null;
@@ -101,11 +105,16 @@ export function transcript(items: readonly Item[], polls?: ReadonlyMap<number, E
     }
     // Escape ": " in a name, because it would be mistaken for the end of the name.
     const number = isProvisional(item.index) ? '' : `#${item.index} `;
-    const head = `${number}${clock} ${escapeName(senderNameOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
+    const name = escapeName(senderNameOf(item, item.author)).replaceAll(': ', '\\u{3a} ');
+    const head = `${number}${clock} ${name}: `;
     const body = escaped(textOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
     const before = heading;
     heading = `--- ${day}${originalTimeUs === null ? ' (UTC)' : ', from a log'} ---`;
-    return [...(heading === before ? [] : [heading]), head + body, ...annotationsOf(item, polls?.get(item.index))];
+    // A message without its key has the form of a note, so that an import skips it.
+    const own = locked?.has(item.index)
+      ? [`${number}${clock} (waiting for a message from ${name}, which appears when somebody who has read it is online)`]
+      : [head + body, ...annotationsOf(item, polls?.get(item.index))];
+    return [...(heading === before ? [] : [heading]), ...own];
   });
   return `${lines.join('\n')}\n`;
 }
