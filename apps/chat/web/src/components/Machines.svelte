@@ -191,7 +191,11 @@
     </p>{/each}
   <p class="t13" role="status">{answer === '' ? '' : `${escapeName(answer)}.`}</p>
   {#each lost as { id } (id)}<p class="t13 about">
-      {cluster.nameOf(id)} signed two conflicting versions of the chat’s history, so it is permanently excluded from confirming messages.
+      {cluster.nameOf(id)}
+      {cluster.evidence.some(({ check }) => check.accused === id)
+        ? 'signed two conflicting versions of the chat’s history, so it'
+        : ''}
+      is permanently excluded from confirming messages.
       {#if chat.hasStage && demo.replacing === null}
         <button class="link t13" onclick={() => makeHonest(id)}>
           Replace {midSentence(cluster.nameOf(id))} and keep all messages

@@ -2,8 +2,9 @@
   import type { Snippet } from 'svelte';
   import { explanationOf } from 'outvote-client/audit';
   import { formatJson, type Json, toHex } from 'outvote-client/encoding';
-  import { placeIn, type VerifiedReceipt } from 'outvote-client/verify';
+  import { NO_REPLICA_ID, placeIn, type VerifiedReceipt } from 'outvote-client/verify';
   import type { MessageAddress } from '../lib/chat/content.ts';
+  import { committeeFile } from '../lib/committee/committee-file.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { midSentence } from '../lib/committee/machine-names.ts';
   import { saveBytes } from '../lib/browser/save.ts';
@@ -33,6 +34,10 @@
   const { committee } = chat;
   /** Maps a replica ID from the committee of the receipt's block to the current committee. */
   const placeNow = (id: number) => placeIn(committee, verdict.committee, id);
+  /** A demo's visitor knows a replaced machine by the number that it had. */
+  const nameOf = (id: number) =>
+    committee.demo && placeNow(id) === NO_REPLICA_ID ? `Machine ${id} (since replaced)` : chat.cluster.nameOf(placeNow(id));
+  let fileName = $derived(`receipt-${verdict.sequence}-${verdict.nonce}.json`);
   /** The first block in which each liar was proven to have lied. */
   let lies = $derived.by(() => {
     const proven = chat.cluster.evidence.flatMap(({ check }) => (check?.kind === 'proven' ? [check] : []));
@@ -86,7 +91,12 @@
 
   function save() {
     const proof = secret === undefined ? receipt : { ...(receipt as Record<string, Json>), secret };
-    saveBytes(`${formatJson(proof)}\n`, `receipt-${verdict.sequence}-${verdict.nonce}.json`, 'application/json');
+    saveBytes(`${formatJson(proof)}\n`, fileName, 'application/json');
+  }
+
+  function saveCommittee() {
+    const { description, profiles } = chat.committeeFollower;
+    saveBytes(committeeFile(committee, description, profiles.all), 'committee.toml', 'application/toml');
   }
 </script>
 
@@ -98,7 +108,7 @@
       <svg class={colour} width="18" height="18" viewBox="0 0 10 10" fill="currentColor" aria-hidden="true">
         <path d={SHAPES[word]} fill-rule="evenodd" />
       </svg>
-      <b>{chat.cluster.nameOf(placeNow(id))}</b><span class={colour === 'bad' ? 'bad' : 'dim'}>{word}</span>
+      <b>{nameOf(id)}</b><span class={colour === 'bad' ? 'bad' : 'dim'}>{word}</span>
     </li>
   {/each}
 </ul>
@@ -116,13 +126,14 @@
     {/if}
     <dt>Checking</dt>
     <dd>
-      Anybody with the committee file of this chat’s machines can check the saved proof offline:
-      <code>outvote receipt verify FILE <span style:white-space="nowrap">--committee</span> committee.toml</code>
+      Anybody can check the proof offline. Save it,
+      <button class="link" onclick={saveCommittee}>save the list of machines</button>, and run this in their folder:
+      <code>outvote receipt verify {fileName} <span style:white-space="nowrap">--committee</span> committee.toml</code>
     </dd>
     <dt>Block</dt>
     <dd>{verdict.sequence}, <code>{grouped(verdict.block)}</code></dd>
     <dt>Proposed by</dt>
-    <dd>{midSentence(chat.cluster.nameOf(placeNow(verdict.leader)))}, in view {verdict.view}</dd>
+    <dd>{midSentence(nameOf(verdict.leader))}, in view {verdict.view}</dd>
     <dt>Sender’s key</dt>
     <dd><code>{grouped(verdict.author)}</code></dd>
     <dt>Name</dt>

@@ -13,6 +13,7 @@ import { replicaName, SERVING_MACHINE } from '../lib/committee/machine-names.ts'
 import { nextPeriod, type Period } from '../lib/status/periods.ts';
 import type { Statements } from '../lib/status/statements.ts';
 import { isAnyReachable, type ReplicaStatus, type Status, statusOf } from '../lib/status/status.ts';
+import { readSetting, saveSetting } from '../lib/storage/settings.ts';
 import {
   ALL_DOWN,
   DEMO_DOWN,
@@ -281,7 +282,7 @@ export class Cluster {
     if (before === null) {
       this.#accusedBefore = accusations.flat();
     }
-    this.#periods = now.replicas.map((one, id) => nextPeriod(this.#periods[id], one, members[id]?.statement?.timeUs ?? 0));
+    this.#followPeriods(committee, now, members);
     // Skip unchanged statuses, which an idle cluster sends twice a second.
     if (JSON.stringify(now) !== JSON.stringify(before)) {
       before?.replicas
@@ -295,6 +296,17 @@ export class Cluster {
           () => undefined, // The list of events is optional.
         );
       }
+    }
+  }
+
+  /** A demo's periods are stored, so that the Stage still knows of the lies after a reload. */
+  #followPeriods({ cluster, demo, epoch }: Committee, { replicas }: Status, members: NonNullable<Statements['all']>): void {
+    const before = this.#periods;
+    const place = () => `outvote.periods.${toHex(cluster)}.${epoch}`;
+    const stored = demo && before.length === 0 ? (readSetting(place()) as Period[] | null) : null;
+    this.#periods = replicas.map((one, id) => nextPeriod(before[id], one, members[id]?.statement?.timeUs ?? 0, stored?.[id]));
+    if (demo && this.#periods.some(({ condition }, id) => condition !== before[id]?.condition)) {
+      saveSetting(place(), this.#periods);
     }
   }
 
@@ -376,6 +388,8 @@ export class Cluster {
     this.#offlineFromMs.clear();
     this.#periods = [];
     this.requestedBehaviours.clear();
+    // The replicas restart for a change, and their return is not an event of the next committee.
+    this.recentEvents = this.recentEvents.filter(({ about }) => !about.startsWith('link '));
     this.#announce([{ about: 'members', text: 'The machines that run the chat have changed.' }]);
   }
 

@@ -69,6 +69,11 @@ export class View {
   /** True while a `history.back()` that the web app called itself is still pending. */
   #isClosing = false;
 
+  /** A reload closes every panel and viewer, so Back and Close must not return to one. */
+  begin(): void {
+    history.replaceState(null, '');
+  }
+
   open(panel: Panel, scene: string | null = null, line: MessageAddress | null = null): void {
     if (this.panel === null) {
       // Add a history entry, so that Back closes the panel.

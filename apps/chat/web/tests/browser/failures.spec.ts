@@ -4,7 +4,19 @@ import { type BrowserContext, expect, type Page } from '@playwright/test';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { closePages, newPage } from '../support/contexts.ts';
 import { Gateways } from '../support/gateway.ts';
-import { expectAnswers, expectUnanswered, lines, openMachines, openPage, openRoom, post, texts, title, waiting, write } from '../support/page.ts';
+import {
+  expectAnswers,
+  expectUnanswered,
+  lines,
+  openMachines,
+  openPage,
+  openRoom,
+  post,
+  texts,
+  title,
+  waiting,
+  write,
+} from '../support/page.ts';
 import { test } from '../support/test.ts';
 
 let gateways: Gateways;
@@ -391,7 +403,7 @@ test('a hung replica is abandoned within two seconds and is not called honest, a
   await page.clock.resume();
   await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are online, which is enough');
   await post(page, 'after');
-  expect(new Set((await words.jsonValue()).map((line) => /Offline|No connection|demo has stopped/.test(line)))).toEqual(
+  expect(new Set((await words.jsonValue()).map((line) => /Offline|No connection|demo is not responding/.test(line)))).toEqual(
     new Set([false]),
   );
 });

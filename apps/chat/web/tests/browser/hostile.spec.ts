@@ -10,7 +10,7 @@ import type { Member } from 'outvote-client/test-support/protocol';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { closePages } from '../support/contexts.ts';
 import { forged, Gateways, type Shown } from '../support/gateway.ts';
-import { expectAnswers, openMachines, openPage, post, texts, waiting, write } from '../support/page.ts';
+import { expectAnswers, lines, openMachines, openPage, post, texts, waiting, write } from '../support/page.ts';
 import { attest, nonceOf, signChange } from '../support/signed.ts';
 import { test } from '../support/test.ts';
 
@@ -53,7 +53,7 @@ test('gateways that tell the truth are believed', async ({ page }) => {
   await expect(checked(page)).toHaveCount(1);
   await page.getByRole('button', { name: 'Sent' }).click();
   await expect(page.getByRole('dialog')).toContainText('Three machines signed');
-  await expect(page.getByRole('dialog')).toContainText('outvote receipt verify FILE');
+  await expect(page.getByRole('dialog')).toContainText('outvote receipt verify receipt-');
   await expect(page.locator('[data-vote=signed]')).toHaveText([/Machine 1/, /Machine 2/, /Machine 3/]);
 });
 

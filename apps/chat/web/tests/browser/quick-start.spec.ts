@@ -83,7 +83,7 @@ test('the Stage shows the lie, and the next lie keeps the messages', async ({ pe
   await look(page, 'quick-start-phone-caught');
   await button(page, 'Close the Stage').click();
   await page.locator('.chip').click();
-  await expect(page.locator('.machines')).toContainText('Machine 3 took over');
+  await expect(page.locator('.machines')).toContainText('Machine 3 was replaced');
   await expect(page.locator('.machines')).not.toContainText('erase');
   await look(page, 'quick-start-phone-machines');
   await button(page, 'Replace machine 2 and keep all messages').click();

@@ -166,7 +166,7 @@ test(`each label of the Stage matches the replicas (OUTVOTE_SEED=${SEED} OUTVOTE
   expect(seen.filter((text) => /No machine|You are offline|Offline\.|No connection/.test(text))).toEqual([]);
 
   await demo.end();
-  await expect(page.locator('.chip')).toHaveAccessibleName('The demo has stopped');
-  await expect.poll(async () => (await page.evaluate(readLabels)).notice).toMatch(/^The demo has stopped\..*outvote demo/);
+  await expect(page.locator('.chip')).toHaveAccessibleName('The demo is not responding');
+  await expect.poll(async () => (await page.evaluate(readLabels)).notice).toMatch(/^The demo is not responding\..*outvote demo/);
   await expect(page.locator('.present .machine')).toHaveCount(0);
 });

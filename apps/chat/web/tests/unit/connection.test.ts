@@ -85,7 +85,7 @@ test('a device with a network is not called offline when no machine responds', (
   assert.equal(during(60_000).at(-1), 'No connection to any machine');
   Object.assign(cluster, { committee: makeCluster('connection', 4, true).committee, isLocal: true });
   cluster.refresh();
-  assert.equal(during(60_000).at(-1), 'The demo has stopped');
+  assert.equal(during(60_000).at(-1), 'The demo is not responding');
 });
 
 test('only in a demo, a machine that stops lying is no longer blamed', (context) => {

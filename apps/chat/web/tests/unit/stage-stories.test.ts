@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import type { Step } from '../../src/lib/stage/film.ts';
+import { MORE_BEHAVIOURS } from '../../src/lib/status/behaviours.ts';
 import { contradictions } from '../../src/lib/stage/block-story.ts';
 import { StoryLog, findStories } from '../../src/lib/stage/story-log.ts';
 import { type Film, verdict } from '../../src/lib/stage/film.ts';
@@ -197,7 +199,11 @@ test('a lying leader that withholds its messages is not said to have stopped, al
   const [story] = new StoryLog(4, record(new StoryLog(4), recording('dies'), [0]).save()).news;
   assert.ok(story !== undefined);
   const [first] = replay(story, 'Replay', '').steps;
-  assert.deepEqual([first?.what, first?.silent], ['The leader, machine 0, was too slow.', []]);
+  assert.deepEqual([first?.what, first?.silent], ['The leader, machine 0, got nothing committed in time.', []]);
+  for (const { name, does } of MORE_BEHAVIOURS) {
+    const [told]: readonly Step[] = replay({ ...story, behaviour: name }, 'Replay', '').steps;
+    assert.deepEqual([told?.what, told?.notes?.[0]], [first?.what, `It was told to ${does}.`]);
+  }
 });
 
 test('a censor is said to have ignored the message, also after a reload', () => {

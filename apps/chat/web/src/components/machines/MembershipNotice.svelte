@@ -20,11 +20,12 @@
     committee.members.flatMap((_, id) => (last && placeIn(last.committee, committee, id) === NO_REPLICA_ID ? id : [])),
   );
   let gone = $derived(last === undefined ? 0 : last.committee.n + joined.length - committee.n);
-  let what = $derived(
-    joined.length === 0
-      ? 'The machines changed'
-      : `${joined.map((id, at) => (at === 0 ? cluster.nameOf(id) : midSentence(cluster.nameOf(id)))).join(' and ')} ${gone > 0 ? 'took over' : 'joined'}`,
-  );
+  let what = $derived.by(() => {
+    const names = joined.map((id, at) => (at === 0 ? cluster.nameOf(id) : midSentence(cluster.nameOf(id)))).join(' and ');
+    // A demo's new machine gets the number of the one that it replaces.
+    const replaced = committee.demo ? (joined.length === 1 ? 'was replaced' : 'were replaced') : 'took over';
+    return joined.length === 0 ? 'The machines changed' : `${names} ${gone > 0 ? replaced : 'joined'}`;
+  });
 
   function move() {
     view.isAskingMachines = false;

@@ -1,5 +1,6 @@
 /** Generates the captions of a replay from the recorded messages. */
 
+import { BEHAVIOURS, MORE_BEHAVIOURS } from '../status/behaviours.ts';
 import { capital, list, number } from '../text/english.ts';
 import { duration, type Film, LINE, type Line, proven, quorumOf, type Step, conflictNotes, recipientsOf } from './film.ts';
 import type { Moment } from './ballots.ts';
@@ -90,9 +91,13 @@ function causeOf(story: Story & { kind: 'dies' }, it: string): { note?: string; 
   } else if (isBlameless(story)) {
     return { note: 'Its time is up.', reason: 'An honest leader can miss the timeout too, if machines are busy or offline.' };
   }
+  const { does } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === story.behaviour) ?? {};
   return isLeaderOffline(story)
     ? { reason: 'A leader sends ten heartbeats a second, and the others notice when they stop.' }
-    : { note: 'It kept the others waiting.', reason: 'The others replace a leader that misses their timeout.' };
+    : {
+        note: does === undefined ? 'It kept the others waiting.' : `It was told to ${does}.`,
+        reason: 'The others replace a leader that misses their timeout.',
+      };
 }
 
 function change(story: Story & { kind: 'dies' }, it: string): Step[] {

@@ -62,10 +62,13 @@ export function isBlameless(story: Story & { kind: 'dies' }): boolean {
 
 /** Says why a leader was replaced. `it` names the message that waited. */
 export function leadersFault(story: Story & { kind: 'dies' }, it = 'a message'): string {
-  if (isBlameless(story)) {
-    return 'got nothing committed in time';
+  if (isCensorship(story)) {
+    return `ignored ${it}`;
+  } else if (isLeaderOffline(story) || story.behaviour === 'mute') {
+    return 'stopped responding';
   }
-  return isCensorship(story) ? `ignored ${it}` : isLeaderOffline(story) ? 'stopped responding' : 'was too slow';
+  // The record shows no more than this, whether the leader was honest or had another lie to tell.
+  return 'got nothing committed in time';
 }
 
 /** Summarises a story in one sentence, for lists and replay offers. */

@@ -12,9 +12,13 @@ export type Period = {
   latestUs: number;
 };
 
-/** Returns the replica's period after a statement that it signed at `timeUs`. */
-export function nextPeriod(before: Period | undefined, replica: ReplicaStatus, timeUs: number): Period {
+/**
+ * Returns the replica's period after a statement that it signed at `timeUs`. `stored` is its last
+ * period in an earlier visit, which continues if the condition is the same.
+ */
+export function nextPeriod(before: Period | undefined, replica: ReplicaStatus, timeUs: number, stored?: Period): Period {
   const condition = isLying(replica) ? replica.behaviour : replica.reachable ? 'online' : 'offline';
-  const sinceUs = before === undefined ? timeUs : before.condition === condition ? before.sinceUs : before.latestUs;
+  const known = before ?? (stored?.condition === condition ? stored : undefined);
+  const sinceUs = known === undefined ? timeUs : known.condition === condition ? known.sinceUs : known.latestUs;
   return { condition, sinceUs, latestUs: timeUs };
 }

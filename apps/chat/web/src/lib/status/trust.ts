@@ -62,12 +62,12 @@ export const ALL_DOWN: Outage = {
   isEnough: false,
 };
 
-/** A demo on the user's own computer needs no network, so the fault lies with the demo. */
+/** A demo on the user's own computer needs no network, so the demo has stopped or is slow. */
 export const DEMO_DOWN: Outage = {
-  label: 'Demo stopped',
-  short: 'Stopped',
-  ariaLabel: 'The demo has stopped',
-  advice: 'None of its machines responds. Run “outvote demo” to start it again.',
+  label: 'No response',
+  short: 'Waiting',
+  ariaLabel: 'The demo is not responding',
+  advice: 'This computer may be busy. If the demo has stopped, run “outvote demo” to start it again.',
   isEnough: false,
 };
 
