@@ -20,6 +20,7 @@
 
   const chat = setChat(untrack(() => ready));
   const { rooms } = chat;
+  view.begin();
   const phone = new MediaQuery(PHONE, false);
   /** Counts unread messages, except in rooms whose notifications are turned off. */
   const unreadIn = (list: readonly RoomInfo[]) =>
@@ -86,6 +87,13 @@
         chat.userProfiles ??= new parts.UserProfiles(chat);
         chat.readMarks ??= new parts.ReadMarks(chat);
       });
+    }
+  });
+  // A new user gets a recovery code as soon as the device list is known and nothing is interrupted.
+  $effect(() => {
+    void chat.devices.mine;
+    if (chat.name !== null && view.dialog === null && !view.isTyping && untrack(() => chat.devices.takeDueCode())) {
+      view.dialog = { kind: 'recovery' };
     }
   });
   $effect(() => {

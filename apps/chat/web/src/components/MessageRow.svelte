@@ -58,7 +58,7 @@
   let nick = $derived(item.kind === 'message' ? item.nick : undefined);
   let waiting = $derived('waiting' in item ? item.waiting : null);
   let isOwn = $derived(item.key === chat.me && nick === undefined);
-  /** An album has buttons on its photos, because one for the whole row would mean only the first. */
+  /** An album has buttons on its photos, because the row's would act only on the first. */
   let hasActions = $derived(
     isActive && item.album === undefined && (!('waiting' in item) || (isStanding(item) && item.file === null)),
   );

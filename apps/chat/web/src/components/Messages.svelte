@@ -132,8 +132,9 @@
 
   let idleTimer: ReturnType<typeof setTimeout> | undefined;
   let checkedAtMs = 0;
-  /** Whether the user has touched the list. Until then, only the browser can have scrolled it. */
-  let isSteered = false;
+  /** The messages when the user last touched the list. Only the browser scrolls past later ones. */
+  let steered = NO_MESSAGES;
+  const steer = () => (steered = horizon());
 
   /** Handles scrolling. It runs once per frame while the user scrolls. */
   function scrolled() {
@@ -148,7 +149,8 @@
     if (Math.abs(movedBy) > 1) {
       passed = horizon();
       // A screen reader scrolls without touching the list.
-      skipped = isSteered || (isKeepingUp && movedBy > 0) ? passed : skipped;
+      skipped =
+        isKeepingUp && movedBy > 0 ? passed : steered !== NO_MESSAGES && steered.newest >= skipped.newest ? steered : skipped;
     }
     if (viewport.isMoving && Date.now() - checkedAtMs > POLL_MS) {
       updateVisible();
@@ -225,7 +227,7 @@
     }
     const below = Math.min(BELOW, viewport.height / 4);
     const isFirst = index === unread.find((one) => isBeyond(one, skipped));
-    isSteered = false;
+    steered = NO_MESSAGES;
     isKeepingUp = false;
     if (isProvisional(index)) {
       room.firstNew = isFirst ? null : room.firstNew;
@@ -258,7 +260,7 @@
   let wasOnScreen = false;
   $effect(() => {
     if (isOnScreen) {
-      isSteered = false;
+      steered = NO_MESSAGES;
       // A room that has just opened is up to date, unless a notification has woken the device.
       void untrack(() => (wasOnScreen || hasTarget || (room.isLoaded && news > 0 && room.firstNew === null)) && catchUp());
       wasOnScreen = true;
@@ -278,7 +280,7 @@
 
   /** Marks all messages as skipped, including those that only the room list knows of. */
   function moveOn() {
-    passed = skipped = horizon(Math.max(room.entries.newest, (listed?.nextIndex ?? 0) - 1));
+    passed = skipped = steered = horizon(Math.max(room.entries.newest, (listed?.nextIndex ?? 0) - 1));
   }
 
   export function toEnd(): Promise<void> {
@@ -296,7 +298,7 @@
 
   /** Scrolls by a little less than the list's height, so that a line or two stay in view. */
   export function turnPage(direction: -1 | 1) {
-    isSteered = true;
+    steer();
     scroller?.scrollBy({ top: direction * 0.875 * scroller.clientHeight });
   }
 
@@ -310,7 +312,7 @@
     // A jump leaves the messages in between unread.
     skipped = NO_MESSAGES;
     isKeepingUp = false;
-    isSteered = false;
+    steered = NO_MESSAGES;
     if (isProvisional(index)) {
       room.closeWindow();
       passed = horizon();
@@ -441,7 +443,7 @@
   }
 
   function keyed(event: KeyboardEvent) {
-    isSteered = true;
+    steer();
     const isOnRow =
       event.target instanceof HTMLElement && (event.target === scroller || event.target.dataset['row'] !== undefined);
     if (!isOnRow || event.ctrlKey || event.metaKey || event.altKey) {
@@ -510,7 +512,7 @@
   }
 
   function pressed(event: PointerEvent) {
-    isSteered = true;
+    steer();
     wanted = undefined;
     const photo = (event.target as Element).closest<HTMLElement>('[data-photo]')?.dataset['photo'];
     const index = photo === undefined ? indexOf(event.target) : Number(photo);
@@ -536,7 +538,7 @@
   bind:clientWidth={width}
   bind:clientHeight={viewport.height}
   onscroll={scrolled}
-  onwheel={() => (isSteered = true)}
+  onwheel={steer}
   onkeydown={keyed}
   onpointerover={over}
   onpointerleave={() => {

@@ -363,7 +363,6 @@ export class Chat {
     this.isNew = true;
     this.#named(name);
     this.open(room ?? namedRoom() ?? LOBBY);
-    this.devices.offerCode();
     await this.rooms.refresh();
   }
 

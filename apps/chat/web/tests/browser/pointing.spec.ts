@@ -73,7 +73,8 @@ test('each photo of an album has its own actions, and Back closes only the viewe
 
 test('Arrow Up edits the newest message, or none while that is unconfirmed', async ({ page }) => {
   await post(page, 'older');
-  const { promise: isReleased, resolve: release } = Promise.withResolvers<undefined>();
+  let release = (): void => undefined;
+  const isReleased = new Promise<void>((resolve) => (release = resolve));
   await page.route('**/api/v1/submit', (route) => isReleased.then(() => route.continue()));
   await write(page, 'newer');
   await expect(waiting(page)).toHaveCount(1);
@@ -82,7 +83,7 @@ test('Arrow Up edits the newest message, or none while that is unconfirmed', asy
   await expect(composer(page)).toHaveValue('');
   await page.setViewportSize({ width: 390, height: 664 });
   await look(page, 'edit-too-early');
-  release(undefined);
+  release();
   await expect(texts(page)).toHaveText(['older', 'newer']);
   await expectAnswers(page);
   await expect(page.locator('.composer')).not.toContainText('You can edit');

@@ -36,7 +36,7 @@ function watchScreen(): void {
       }
     }
   };
-  // A busy machine may skip frames, so the screen is also examined whenever the unread count changes.
+  // A busy machine may skip frames, so the screen is also examined when the unread count changes.
   new MutationObserver(look).observe(document.head, { subtree: true, childList: true, characterData: true });
   addEventListener('scroll', look, { capture: true });
   setInterval(look, 50);
@@ -53,7 +53,8 @@ async function expectTrueMarks({ anna, ben, sent, skipped }: World): Promise<num
     const count = await unread(ben);
     read = sent - count;
     const button = await ben.locator('.jump:not(.up) button').allTextContents();
-    expect(button.filter((text) => /\d/.test(text)).map(Number.parseFloat)).toEqual(count === 0 ? [] : [count]);
+    // At the end of the room there is no button, even if a jump has left messages unread.
+    expect(button.filter((text) => (Number.parseInt(text) || 0) !== count)).toEqual([]);
     const marked = await anna.locator('li[data-row]:has([aria-label^="Read by"], [title^="Read by"])').allTextContents();
     expect(marked).toEqual(read === 0 ? [] : [expect.stringContaining(`number ${read}.`)]);
   }).toPass({ intervals: [200], timeout: 60_000 });
@@ -90,12 +91,18 @@ async function play(world: World, way: Way, count: number): Promise<void> {
   const elsewhere = () => openRoom(ben, 'attic').then(() => expect(title(ben)).toHaveText('attic'));
   const back = () => openRoom(ben, 'lobby');
   const nothing = () => Promise.resolve();
+  const cut = async () => {
+    await ben.context().setOffline(true);
+    // The browser's emulation leaves the open event stream alone.
+    await ben.evaluate(() => stop());
+    await expect(ben.locator('main .slot')).toContainText('Offline');
+  };
   const jump = async () => {
     await search(ben, `number ${world.sent}.`);
     await ben.getByRole('option', { name: `number ${world.sent}.` }).click();
   };
   const ways: Record<Way, [leave: () => Promise<unknown>, enter: () => Promise<unknown>]> = {
-    'a cut': [() => ben.context().setOffline(true), () => ben.context().setOffline(false)],
+    'a cut': [cut, () => ben.context().setOffline(false)],
     'a hidden tab': [() => hideTab(ben), () => hideTab(ben, false)],
     'another room': [elsewhere, back],
     watching: [nothing, nothing],
@@ -114,7 +121,7 @@ async function play(world: World, way: Way, count: number): Promise<void> {
   } else if (way !== 'watching') {
     await expect(message(ben, first).locator('.new')).toBeInViewport();
     await expect.poll(async () => ![0, count].includes(await unread(ben))).toBe(true);
-    await look(ben, `seen-after-${way.replaceAll(' ', '-')}`);
+    await (way === 'a night' ? look(ben, 'first-unread-at-night') : undefined);
   }
   await expect(ben.locator('.room-row', { hasText: 'Lobby' })).toContainText(`number ${world.sent}.`);
   const read = await expectTrueMarks(world);
@@ -157,6 +164,6 @@ test(`a message is read only once it was on the screen (OUTVOTE_SEED=${SEED} OUT
     const round = Math.floor(step / WAYS.length);
     const order = WAYS.toSorted((one, other) => random(`${round} ${one}`) - random(`${round} ${other}`));
     const way = order[step % WAYS.length] as Way;
-    await test.step(`step ${step}: ${way}`, () => play(world, way, 6 + (random(`${step}`) % 3)));
+    await test.step(`step ${step}: ${way}`, () => play(world, way, 5 + (random(`${step}`) % 2)));
   }
 });

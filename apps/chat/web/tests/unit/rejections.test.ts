@@ -13,7 +13,8 @@ const vectors = JSON.parse(readFileSync('../tests/rejections.json', 'utf8')) as 
 test('rejections are worded as in the vectors that the Rust tests share', () => {
   assert.ok(vectors.length > 0);
   // The web app shows a time in the user's time zone.
-  const local = (text: string) => text.replace(/ until (\S+) (\S+) UTC/, (_, day, time) => until(Date.parse(`${day}T${time}Z`) * 1_000));
+  const local = (text: string) =>
+    text.replace(/ until (\S+) (\S+) UTC/, (_, day, time) => until(Date.parse(`${day}T${time}Z`) * 1_000));
   for (const { code, message, web } of vectors) assert.equal(describe(code, message), local(web));
 });
 

@@ -19,7 +19,9 @@
 
   $effect(() => {
     const timer =
-      signInRecord?.by === 'device' && !evictsStorage && !isAwaitingKeys ? setTimeout(() => (devices.signInRecord = null), NOTICE_MS) : undefined;
+      signInRecord?.by === 'device' && !evictsStorage && !isAwaitingKeys
+        ? setTimeout(() => (devices.signInRecord = null), NOTICE_MS)
+        : undefined;
     return () => clearTimeout(timer);
   });
 

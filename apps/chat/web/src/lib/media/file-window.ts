@@ -16,7 +16,7 @@ export class FileWindow {
     this.#file = file;
   }
 
-  /** Returns `length` bytes, or fewer at the end of the file. Nearby reads share one disk access. */
+  /** Returns `length` bytes, or fewer at the end of the file. Nearby reads share one access. */
   async read(start: number, length: number): Promise<Uint8Array> {
     const end = Math.min(start + length, this.#file.size);
     if (start < this.#start || end > this.#start + this.#bytes.length) {

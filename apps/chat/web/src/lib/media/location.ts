@@ -36,7 +36,7 @@ function isUtf8Text(head: Uint8Array): boolean {
   }
 }
 
-/** Returns true if a file's first bytes, its name or its type show that it is a picture or a video. */
+/** Returns true if a file's first bytes, name or type show that it is a picture or a video. */
 function isPictureOrVideo({ name, type }: File, head: Uint8Array): boolean {
   const letters = asLetters(head);
   const hasSignature = SIGNATURES.some((signature) => signature.test(letters));

@@ -55,7 +55,7 @@ export function hasBoxes(head: string): boolean {
   return head < '\t' && FIRST_BOXES.includes(head.slice(4, 8));
 }
 
-/** Reads the box that begins with `bytes`, at the position `start` in a list that ends at `last`. */
+/** Reads the box that begins with `bytes`, at `start` in a list that ends at `last`. */
 function boxAt(bytes: Uint8Array, start: number, last: number): Box {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const isLong = view.getUint32(0) === 1 && bytes.length >= LONG_HEADER_BYTES;

@@ -30,7 +30,7 @@ export function mediaOf(bytes: Uint8Array): string | null {
 /** A picture without its metadata, and whether it is animated. */
 export type Bare = { bytes: Uint8Array; isMoving: boolean };
 
-/** A picture with more segments or chunks counts as damaged, which limits the time and the memory. */
+/** A picture with more segments or chunks counts as damaged, which limits time and memory. */
 const MAX_PARTS = 100_000;
 
 /** The metadata remover for each format. Each throws a `RangeError` on a damaged file. */

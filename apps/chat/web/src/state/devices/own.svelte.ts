@@ -9,7 +9,6 @@ import { type CodeUse, type DeviceRecord, DeviceChain } from '../../lib/devices/
 import { DAY_US } from '../../lib/devices/list-rules.ts';
 import { saveSetting, readSetting } from '../../lib/storage/settings.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { view } from '../view.svelte.ts';
 import type { RoomPins } from './room-pins.svelte.ts';
 import type { DeviceSync } from './sync.ts';
 
@@ -166,7 +165,6 @@ export class OwnDevices {
       this.mine = mine;
       this.block = mark;
       this.#notify();
-      this.offerCode();
       this.#checkSignedLists(this.lists).catch(() => undefined);
       if (this.others.length > 0 || this.signInRecord !== null) {
         this.notebook().catch(() => (this.#notebook = null));
@@ -307,13 +305,14 @@ export class OwnDevices {
     saveSetting(this.place('code-due'), true);
   }
 
-  /** Shows a new user's recovery code, as soon as that is possible and interrupts nothing. */
-  offerCode(): void {
+  /** Returns true, only once, if this device has registered and its user still wants a code. */
+  takeDueCode(): boolean {
     const place = this.place('code-due');
-    if (this.#chat.name !== null && this.lists !== null && view.dialog === null && !view.isTyping && readSetting(place) === true) {
+    const isDue = this.lists !== null && readSetting(place) === true;
+    if (isDue) {
       localStorage.removeItem(place);
-      view.dialog = this.wantsCode ? { kind: 'recovery' } : null;
     }
+    return isDue && this.wantsCode;
   }
 
   declineCode(): void {
