@@ -222,7 +222,11 @@ async function listening({ noor, ada }: World): Promise<void> {
   await secondsOf(audio).toBeGreaterThan(0);
   // These messages push the player so far out of view that its row is removed.
   await Promise.all(['a', 'b', 'c', 'd', 'e', 'f'].map((letter) => ada('send', 'lobby', `${letter}\n`.repeat(25))));
-  await expect(noor.getByRole('slider')).toHaveCount(0);
+  // They arrive together, so the list stops at the first unread one until Noor moves on.
+  await expect(async () => {
+    await noor.locator('.log').press('End');
+    await expect(noor.getByRole('slider')).toHaveCount(0, { timeout: 500 });
+  }).toPass();
   await expect(audio).toHaveJSProperty('paused', false);
   await press(noor, 'Record a voice message');
   await expect(noor.getByRole('timer')).toBeVisible();
