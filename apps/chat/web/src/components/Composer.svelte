@@ -291,7 +291,7 @@
     <div class="tray">
       <div class={['grow quote', { cut: composer.editing === null }]}>
         {#if composer.reply === null}
-          <b>Edit your message.</b> Others can still see the original by pressing “edited”.
+          <b>Edit your message.</b> The new text replaces the old one for everybody.
         {:else}
           <Quoted {room} index={composer.reply} />
         {/if}
