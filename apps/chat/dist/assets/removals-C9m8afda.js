@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-D5BjZW28.js";
