@@ -264,7 +264,7 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
             // Clients check what replicas tell them, so this code must not use the replicas' state.
             Directory { name: "devices", allowed_internal: &["formats"] },
             Directory { name: "import", allowed_internal: &["formats"] },
-            Directory { name: "view", allowed_internal: &["formats"] },
+            Directory { name: "view", allowed_internal: &["formats", "import"] },
             Directory { name: "sealed", allowed_internal: &["formats", "devices", "view"] },
             Directory { name: "keys", allowed_internal: &[] },
             Directory { name: "state", allowed_internal: &["formats", "devices", "keys"] },

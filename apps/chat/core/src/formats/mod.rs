@@ -17,6 +17,7 @@ mod views;
 // Names and messages.
 mod blob_attachment;
 mod content;
+mod edit;
 mod edit_tag;
 mod names;
 mod poll;
@@ -34,7 +35,7 @@ mod push_subscription;
 mod sealed;
 
 pub use {
-    answer::*, approval::*, blob_attachment::*, content::*, decision::*, devices::*, edit_tag::*,
+    answer::*, approval::*, blob_attachment::*, content::*, decision::*, devices::*, edit::*, edit_tag::*,
     invitation::*, invitation_state::*, names::*, operation::*, poll::*, profile::*, push_subscription::*,
     query::*, read_mark::*, refusal::*, sealed::*, signed_operation::*, subject::*, title::*, version::*,
     views::*, withdrawal::*,

@@ -2,10 +2,12 @@
 //! In an encrypted room, the author's client supplies the message without that text.
 
 use super::{Outcome, Result, edit, withdraw};
-use crate::formats::{ChatAnswer, Content, ERASED_NOTE, EditTag, EncryptedMessage, PollTag, Refusal};
+use crate::formats::{
+    ChatAnswer, Content, EDITABLE_US, ERASED_NOTE, EditTag, EncryptedMessage, PollTag, Refusal, edited_text,
+    with_text,
+};
 use crate::keys;
 use crate::state::{Records, RoomEntry, Writer};
-use crate::view::{EDITABLE_US, edited_text, with_text};
 use outvote_sdk::Context;
 
 /// How long after posting an encrypted message its author can replace its content. Replicas cannot

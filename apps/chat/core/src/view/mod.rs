@@ -1,7 +1,6 @@
 //! Computes what a client displays from the entries that replicas return. The web app implements
 //! the same logic under the same names, and both are tested against `vectors/`.
 
-mod edit;
 mod file_names;
 mod mentions;
 mod order;
@@ -13,10 +12,9 @@ mod stamp;
 mod tally;
 mod timeline;
 
-pub use crate::formats::{subject_of, targets_another_entry};
-pub use edit::EDITABLE_US;
+pub use crate::formats::{EDITABLE_US, subject_of, targets_another_entry};
 #[doc(hidden)]
-pub use edit::{edited_text, with_text};
+pub use crate::formats::{edited_text, with_text};
 pub use file_names::file_name;
 pub use mentions::{after_mention_marks, name_at};
 #[doc(hidden)]

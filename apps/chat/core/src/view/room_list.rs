@@ -1,7 +1,6 @@
 //! A client's list of the user's rooms, most recently active first, with unread counts.
 
-use super::edit::{edited_text, with_text};
-use crate::formats::{Content, EditTag, EntryView, ReadMark, RoomSummary};
+use crate::formats::{Content, EditTag, EntryView, ReadMark, RoomSummary, edited_text, with_text};
 use outvote_sdk::PublicKey;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

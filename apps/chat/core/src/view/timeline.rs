@@ -2,11 +2,10 @@
 //! edits and deletions applied.
 
 use super::MessageId;
-use super::edit::edited_text;
 use super::order::{Link, Positions, sort};
 use crate::formats::{
-    Attachment, BlobAttachment, Change, Content, EditTag, EntryView, Nick, PollTag, Reported, hex_key,
-    subject_in,
+    Attachment, BlobAttachment, Change, Content, EditTag, EntryView, Nick, PollTag, Reported, edited_text,
+    hex_key, subject_in,
 };
 use crate::import::DeletedImport;
 use outvote_sdk::PublicKey;

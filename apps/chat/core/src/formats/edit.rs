@@ -1,6 +1,6 @@
 //! Decides whether an edit applies to its message, and puts its text in place of the original.
 
-use crate::formats::{Content, EntryView, MAX_SEALED_CONTENT_BYTES, PollContent, PollTag, Reported};
+use super::{Content, EntryView, MAX_SEALED_CONTENT_BYTES, PollContent, PollTag, Reported};
 use borsh::BorshDeserialize as _;
 
 /// How long after posting a message its author can edit it.
