@@ -26,9 +26,9 @@ mod next_nonce;
 mod pending;
 mod query;
 mod round_trip;
-mod transit;
 mod session_state;
 mod timers;
+mod transit;
 
 mod outcome_lookup;
 mod pool;

@@ -1,8 +1,7 @@
 //! Keeps signed requests while the replicas cannot execute them, passes them on to the other
 //! replicas, and submits them in the order of their arrival once there is a quorum.
 //!
-//! A `Peer` and the chat share this code, each with its own [`Policy`]. The rules U7 to U10 in
-//! `apps/chat/docs/spec/unconfirmed-messages.md` specify it.
+//! Each user of this code, such as a `Peer`, has its own [`Policy`]. Rules U7 to U10 specify it.
 
 mod each_peer;
 mod policy;

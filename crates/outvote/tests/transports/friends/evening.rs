@@ -98,7 +98,11 @@ impl Laptops {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
 async fn friends_who_meet_in_pairs_talk_and_their_words_are_confirmed_in_order_after_they_have_left() {
-    let [ada, ben, cy, dee, eve] = [0, 1, 2, 3, 4];
+    let ada = 0;
+    let ben = 1;
+    let cy = 2;
+    let dee = 3;
+    let eve = 4;
     let friends = Friends::new(GroupKind::Byzantine);
     let mut laptops = Laptops { friends, awake: BTreeMap::new(), databases: Default::default() };
     for friend in 0..5 {
