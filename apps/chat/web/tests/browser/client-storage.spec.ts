@@ -203,16 +203,16 @@ test('a user keeps the key and the unsent commands in a new cluster', async ({ p
 });
 
 test('a user keeps the key when the page pins a later committee, even offline', async ({ page, ownCluster: growing }) => {
-    await growing.addMember();
-    const { key } = await connectIn(page, growing);
-    const { config_digest: pin } = await (await fetch(`${growing.url(0)}/api/v1/cluster`)).json();
-    for (const directory of ['config', 'data']) {
-      const module = `${directory}.js`;
-      const committee = `net/replica-0/${directory}/committee.toml`;
-      await growing.run('generate', 'typescript', '-o', `web/${module}`, '--committee', committee);
-      expect((await growing.load<{ cluster: string }>(module)).cluster, committee).toBe(pin);
-    }
-    await page.route('**/api/**', (route) => route.abort());
-    const pinned = await connectIn(page, growing, { cluster: pin });
-    expect([pinned.key, await pinned.client.evaluate(({ status }) => status)]).toEqual([key, 'offline']);
+  await growing.addMember();
+  const { key } = await connectIn(page, growing);
+  const { config_digest: pin } = await (await fetch(`${growing.url(0)}/api/v1/cluster`)).json();
+  for (const directory of ['config', 'data']) {
+    const module = `${directory}.js`;
+    const committee = `net/replica-0/${directory}/committee.toml`;
+    await growing.run('generate', 'typescript', '-o', `web/${module}`, '--committee', committee);
+    expect((await growing.load<{ cluster: string }>(module)).cluster, committee).toBe(pin);
+  }
+  await page.route('**/api/**', (route) => route.abort());
+  const pinned = await connectIn(page, growing, { cluster: pin });
+  expect([pinned.key, await pinned.client.evaluate(({ status }) => status)]).toEqual([key, 'offline']);
 });

@@ -385,15 +385,28 @@ async function readThousand({ cluster, ada, mia, phone, encrypted, tom }: World)
   expect(await height()).toBe(before);
 }
 
-test('friends use read marks, profiles and polls, on two devices, behind a liar and at night', async ({ cluster, proxies, ada, lobbyLink, mia, phone, encrypted, tom }) => {
+test('friends use read marks, profiles and polls, on two devices, behind a liar and at night', async ({
+  cluster,
+  proxies,
+  ada,
+  lobbyLink,
+  mia,
+  phone,
+  encrypted,
+  tom,
+}) => {
   test.slow();
   const world = { cluster, proxies, ada, lobbyLink, mia, phone, encrypted, tom };
   await test.step('members of an encrypted room see who types and who has read, on any device', () => showMarks(world));
-  await test.step('a display name and a picture are shown with the unique name, and odd ones are refused', () => setProfile(world));
-  await test.step('an encrypted poll gives its place in the agreed order, and counts a user’s last vote', () => countVotes(world));
+  await test.step('a display name and a picture are shown with the unique name, and odd ones are refused', () =>
+    setProfile(world));
+  await test.step('an encrypted poll gives its place in the agreed order, and counts a user’s last vote', () =>
+    countVotes(world));
   await test.step('a gateway that hides a vote, replays an old count or forges a mark is not believed', () => refuseLies(world));
-  await test.step('at night, marks and typing work, a poll waits, and switching marks off takes effect at once', () => passNight(world));
-  await test.step('a device that has switched read marks off follows another that switches them on again', () => switchMarksOn(world));
+  await test.step('at night, marks and typing work, a poll waits, and switching marks off takes effect at once', () =>
+    passNight(world));
+  await test.step('a device that has switched read marks off follows another that switches them on again', () =>
+    switchMarksOn(world));
   await test.step('a display name and a picture can be removed', () => removeProfile(world));
   await test.step('reading a thousand messages on two devices adds no block', () => readThousand(world));
 });
