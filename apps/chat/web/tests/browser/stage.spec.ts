@@ -140,7 +140,7 @@ test('a message is replayed in a frame, and a leader’s failure plays although 
   // It goes on by itself.
   await expect(says(page)).toContainText(/Machine\s\d becomes the leader\./);
   await expect(page.locator('.now-line')).toContainText(/Machine \d is offline/);
-  await expect(other.locator('.slot')).toContainText(/Machine \d (stopped responding|was too slow)\./);
+  await expect(other.locator('.slot')).toContainText(/Machine \d (stopped responding|got nothing committed in time)\./);
   await button(other, 'Watch the replay').click();
   await expect(head(other)).toContainText('Replay');
   await expectNow(page, /Machine\s\d is the new leader\./);
