@@ -31,6 +31,8 @@ pub(super) struct Command {
     block: Option<Sequence>,
     /// Whether the app has got the ending, and needs no reminder.
     is_known: bool,
+    /// Whether this command of another member was listed before, for example in an earlier run.
+    is_repeated: bool,
     /// Set by a dismissal, which hides the command from this stream on.
     hidden_from: Option<StreamId>,
     read_by: Vec<StreamId>,
@@ -74,18 +76,19 @@ impl Commands {
 
     /// Adds another member's unconfirmed command. An earlier run may have left it as executed.
     pub(super) fn add_foreign(&mut self, id: CommandId, author: PublicKey, bytes: Arc<[u8]>) {
-        self.remove(id);
+        let is_repeated = self.remove(id).is_some();
         self.obsolete.retain(|obsolete| *obsolete != id);
         self.foreign += 1;
         self.in_flight.insert(id);
-        self.insert(Command::new(id, Some(author), bytes, None));
+        self.insert(Command { is_repeated, ..Command::new(id, Some(author), bytes, None) });
     }
 
     /// Settles another member's command in the state after `block`, whatever its outcome was.
     pub(super) fn end_foreign(&mut self, id: CommandId, block: Sequence) {
         self.end(id, Ending::Executed, Some(block));
-        // No caller waits for it, so only a stream can need it.
-        self.on_returned(id);
+        // No caller waits for it, so only a stream can need it. If an earlier run has shown it, that
+        // includes a stream that the app has yet to open.
+        self.update_ended(id, |command| command.is_known = !command.is_repeated);
     }
 
     /// Records the ending of a queued command.
@@ -211,6 +214,7 @@ impl Command {
             ending,
             block: None,
             is_known: false,
+            is_repeated: false,
             hidden_from: None,
             read_by: Vec::new(),
         }
