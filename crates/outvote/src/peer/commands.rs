@@ -147,8 +147,13 @@ impl Commands {
         }
     }
 
-    /// Records that the app has handled the stream's event with this command's ending.
-    pub(super) fn on_read(&mut self, id: CommandId, stream: StreamId) {
+    /// Records that the app has handled the stream's event with this command's ending. It has
+    /// received that event when `revision` was the latest one.
+    pub(super) fn on_read(&mut self, id: CommandId, stream: StreamId, revision: u64) {
+        // Another member's command can be shown again meanwhile, and must then end again.
+        if self.revisions.get(&id).is_some_and(|current| *current > revision) {
+            return;
+        }
         self.update_ended(id, |command| {
             command.read_by.push(stream);
             command.is_known |= command.ending.as_ref().is_some_and(is_harmless);

@@ -29,13 +29,17 @@ pub struct Events<M: StateMachine, K, V> {
     stream: StreamId,
     /// The commands that the previous event has ended.
     ended: Vec<CommandId>,
+    /// The latest revision of the commands when the previous event was received.
+    revision: u64,
 }
 
 impl<M: StateMachine, K, V> Events<M, K, V> {
     /// Waits for the next event. This method is cancel safe: cancelling it loses no event.
     pub async fn next(&mut self) -> Option<Event<M, K, V>> {
         self.confirm_previous();
-        self.receiver.recv().await.inspect(|event| self.ended = event.ended().to_vec())
+        let event = self.receiver.recv().await?;
+        self.on_received(&event);
+        Some(event)
     }
 
     /// Like `next`, for a thread that may block, such as one that writes to SQLite.
@@ -44,13 +48,24 @@ impl<M: StateMachine, K, V> Events<M, K, V> {
     /// Panics in an asynchronous task.
     pub fn blocking_next(&mut self) -> Option<Event<M, K, V>> {
         self.confirm_previous();
-        self.receiver.blocking_recv().inspect(|event| self.ended = event.ended().to_vec())
+        let event = self.receiver.blocking_recv()?;
+        self.on_received(&event);
+        Some(event)
+    }
+
+    fn on_received(&mut self, event: &Event<M, K, V>) {
+        self.revision = self.commands.borrow().latest_revision;
+        self.ended = event.ended().to_vec();
     }
 
     fn confirm_previous(&mut self) {
         if !self.ended.is_empty() {
             let ended = std::mem::take(&mut self.ended);
-            self.commands.send_modify(|all| ended.into_iter().for_each(|id| all.on_read(id, self.stream)));
+            self.commands.send_modify(|all| {
+                for id in ended {
+                    all.on_read(id, self.stream, self.revision);
+                }
+            });
         }
     }
 }
@@ -120,7 +135,7 @@ impl<M: StateMachine<Command: Send, Query: Send, Response: Send, Error: Send>> P
                 drop(events.send(Event::Failed(error)).await);
             }
         });
-        Events { receiver, commands, stream, ended: Vec::new() }
+        Events { receiver, commands, stream, ended: Vec::new(), revision: 0 }
     }
 }
 
