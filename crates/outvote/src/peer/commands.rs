@@ -86,8 +86,8 @@ impl Commands {
     /// Settles another member's command in the state after `block`, whatever its outcome was.
     pub(super) fn end_foreign(&mut self, id: CommandId, block: Sequence) {
         self.end(id, Ending::Executed, Some(block));
-        // No caller waits for it, so only a stream can need it. If an earlier run has shown it, that
-        // includes a stream that the app has yet to open.
+        // No caller waits for it, so only a stream can need it. If an earlier run has shown it,
+        // that includes a stream that the app has yet to open.
         self.update_ended(id, |command| command.is_known = !command.is_repeated);
     }
 
