@@ -103,7 +103,9 @@ impl<S> Store<S> {
             return Ok(());
         }
         let follows = nonce > next && self.records.contains_key(&(session, Nonce(nonce.0 - 1)));
-        if self.records.contains_key(&(session, nonce)) || (nonce != next && !follows) {
+        // E29: the highest nonce stays an ended session's next one, so nothing would delete it.
+        let is_next = nonce == next && nonce.0 != u64::MAX;
+        if self.records.contains_key(&(session, nonce)) || !(is_next || follows) {
             return Err(Refusal::WrongNonce);
         }
         if nonce.0 - next.0 >= DEVICE_REQUESTS_MAX {
