@@ -99,6 +99,8 @@ test('in a narrow window, a mouse opens a message’s actions, and text follows 
 });
 
 test('a person without a mouse can do everything', async ({ page }) => {
+  // Only a recent message can be edited.
+  gateways.clockUs = BigInt(Date.now()) * 1_000n;
   await openPage(page, gateways.url(0));
   await expect(page.getByRole('textbox', { name: 'Your name' })).toBeFocused();
   await page.keyboard.type('ada');
