@@ -13,6 +13,7 @@ use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_sdk::protocol::{Blob, encode};
 use outvote_sdk::{Digest, PublicKey};
 use outvote_util::clock::now_us;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::slice;
 use std::time::{Duration, Instant};
@@ -27,27 +28,41 @@ const SAVE_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Clone, Copy)]
 pub(crate) enum Recipients<'a> {
     /// The devices that asked, as far as the roster entitles them to the keys. The replicas report
-    /// the requests, so they must not be able to widen that.
-    Requests(&'a [KeyRequest]),
+    /// the requests, so they must not be able to widen that. Unless the request comes from the user
+    /// `me`, the requester's other devices and recovery codes get the same keys, because the device
+    /// may be lost before it can pass them on.
+    Requests { requests: &'a [KeyRequest], me: PublicKey },
     /// All devices of a member get every key that this device has.
     Member(PublicKey),
     /// One device of this person gets every key that this device has.
     Device { person: PublicKey, device: PublicKey },
+    /// Each of these devices of this person gets the keys with the numbers that are listed for it.
+    Gaps { person: PublicKey, gaps: &'a BTreeMap<PublicKey, Vec<u64>> },
 }
 
 impl Recipients<'_> {
-    fn numbers(self, entry: &RosterEntry, reader: PublicKey) -> Option<RangeInclusive<u64>> {
+    /// Returns the numbers of the keys for one device or recovery code of a member.
+    fn numbers(self, entry: &RosterEntry, reader: PublicKey) -> Vec<RangeInclusive<u64>> {
+        let all = 1..=u64::MAX;
         match self {
-            Self::Requests(requests) => {
-                let request =
-                    requests.iter().find(|one| (one.person, one.device) == (entry.person, reader))?;
-                Some(request.first.max(entry.first_key)..=request.last)
+            Self::Requests { requests, me } => requests
+                .iter()
+                .filter(|one| one.person == entry.person && entry.keys.contains(&one.device))
+                .filter(|one| one.device == reader || one.person != me)
+                .map(|one| one.first.max(entry.first_key)..=one.last)
+                .collect(),
+            Self::Member(person) if person == entry.person => vec![all],
+            Self::Device { person, device } if (person, device) == (entry.person, reader) => vec![all],
+            Self::Gaps { person, gaps } if person == entry.person => {
+                gaps.get(&reader).into_iter().flatten().map(|number| *number..=*number).collect()
             }
-            Self::Member(person) => (person == entry.person).then_some(1..=u64::MAX),
-            Self::Device { person, device } => {
-                ((person, device) == (entry.person, reader)).then_some(1..=u64::MAX)
-            }
+            Self::Member(_) | Self::Device { .. } | Self::Gaps { .. } => Vec::new(),
         }
+    }
+
+    /// Returns true if `reader` gets keys only because another device of its user has asked.
+    fn is_unasked(self, reader: PublicKey) -> bool {
+        matches!(self, Self::Requests { requests, .. } if requests.iter().all(|one| one.device != reader))
     }
 }
 
@@ -118,7 +133,7 @@ impl Device {
         };
         let (due, later): (Vec<_>, Vec<_>) = requests.into_iter().partition(is_due);
         if !due.is_empty() {
-            self.share(session, room, Recipients::Requests(&due)).await?;
+            self.share(session, room, Recipients::Requests { requests: &due, me }).await?;
         }
         if later.is_empty() {
             self.keyring.update(|data| data.room(room).progress.answered = state)?;
@@ -151,14 +166,26 @@ impl Device {
         let own_first = self.keyring.room(room, |data| data.progress.first_key);
         let mut reached = 0;
         for entry in &plan.roster().seats {
-            for (device, encryption_key) in plan.readers_of(entry.person).collect::<Vec<_>>() {
-                let Some(numbers) = to.numbers(entry, device) else { continue };
-                let keys = self.keys_in(room, &checked, numbers);
+            let mut readers: Vec<_> = plan.readers_of(entry.person).collect();
+            // A device that has asked comes last, because its share ends the request.
+            readers.sort_by_key(|(device, _)| !to.is_unasked(*device));
+            for (device, encryption_key) in readers {
+                let numbers = to.numbers(entry, device);
+                if numbers.is_empty() {
+                    continue;
+                }
+                let mut keys = self.keys_in(room, &checked, 1..=u64::MAX);
+                keys.retain(|(number, _)| numbers.iter().any(|range| range.contains(number)));
                 for (run, (first, last)) in batches(&keys, own_first.max(entry.first_key), checked.number()) {
                     let Some(sealed) = share(run, encryption_key).and_then(Blob::new) else { break };
                     let operation =
                         ChatOperation::ShareKeys { room: room.into(), device, first, last, sealed };
-                    session.submit(None, &operation).await?;
+                    match session.submit(None, &operation).await {
+                        // A member can list a key for which replicas accept no shares. That must
+                        // not block the answers to the room's requests.
+                        Err(error) if error.is_rejection() && to.is_unasked(device) => break,
+                        sent => drop(sent?),
+                    }
                 }
                 reached += 1;
             }

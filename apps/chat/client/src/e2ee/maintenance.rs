@@ -159,6 +159,9 @@ async fn maintain_keys(session: &ChatSession, is_long_running: bool) -> Result<b
     }
     is_finished &= device.keyring.read(|data| data.deletions.is_empty());
     is_finished &= device.write_pins(session, &statuses).await.is_ok();
+    for status in &statuses {
+        is_finished &= Box::pin(device.pass_on_late_keys(session, status)).await.is_ok();
+    }
     if !is_long_running {
         device.exchange_notes(session).await?;
     }

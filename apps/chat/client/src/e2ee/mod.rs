@@ -7,8 +7,9 @@
 // Everything that a session reads passes through `decrypt`. `device_lists` and `rotations` verify
 // the device lists and rosters that replicas report, and `encrypt` chooses or rotates a room's key.
 // `maintenance` renews this device's encryption key, and uses `key_sharing` to send room keys to
-// devices that lack them. `notebook` and `own_marks` synchronise the user's devices, and `pins`
-// tells a new device what the others have verified.
+// devices that lack them. `late_keys` passes shared keys on to the user's other devices. `notebook`
+// and `own_marks` synchronise those devices, and `pins` tells a new device what the others have
+// verified.
 mod admission;
 mod decrypt;
 mod deletions;
@@ -18,6 +19,7 @@ mod edits;
 mod encrypt;
 mod invitation;
 mod key_sharing;
+mod late_keys;
 mod maintenance;
 mod many_rooms;
 mod notebook;

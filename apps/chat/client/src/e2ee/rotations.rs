@@ -309,7 +309,12 @@ impl Device {
             let opened = shares
                 .iter()
                 .filter_map(|share| secrets.iter().find_map(|key| key.open_shared(&share.sealed)));
-            self.store_keys(room, checked, opened.flatten().collect())?;
+            let keys: Vec<_> = opened.flatten().collect();
+            if reader == self.key() {
+                self.keyring.cache(|data| data.room(room).store_late_keys(checked, keys))?;
+            } else {
+                self.store_keys(room, checked, keys)?;
+            }
         }
     }
 

@@ -158,6 +158,13 @@ pub(crate) struct Progress {
     /// The time and the key range of this device's last key request. Cleared when some keys arrive.
     #[serde(rename = "asked")]
     pub(crate) last_key_request: Option<(u64, u64, u64)>,
+    /// K7: the numbers of the keys that came in a share, until this device has passed them on to
+    /// the user's other devices. It is `None` if the origin of the stored keys is unknown, as in
+    /// the file of an older version or after a move.
+    late_keys: Option<BTreeSet<u64>>,
+    /// When an attempt to pass those keys on was last refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) late_keys_refused_us: Option<u64>,
 }
 
 /// A value in its canonical encoding, as hexadecimal text.
@@ -221,6 +228,9 @@ impl RoomRecord {
     }
 
     pub(crate) fn store_key(&mut self, rotation: &Digest, key: &RoomKey) {
+        if self.keys.is_empty() {
+            self.progress.late_keys = Some(BTreeSet::new());
+        }
         self.keys.insert(rotation.to_hex(), Hex::of(key.secret()));
     }
 
@@ -239,6 +249,33 @@ impl RoomRecord {
         if entitled.all(|rotation| self.keys.contains_key(&rotation.id.to_hex())) {
             self.progress.complete = (first_key, checked.number(), self.key_count());
         }
+    }
+
+    fn has_key(&self, checked: &KeyHistory, number: u64) -> bool {
+        checked.key(number).is_some_and(|rotation| self.keys.contains_key(&rotation.id.to_hex()))
+    }
+
+    /// K7: stores the keys of a share, and records that they must be passed on. A key that this
+    /// device had before is not recorded, or two devices would pass it back and forth forever.
+    pub(crate) fn store_late_keys(&mut self, checked: &KeyHistory, keys: Vec<(u64, RoomKey)>) {
+        let mut numbers: Vec<u64> = keys.iter().map(|(number, _)| *number).collect();
+        numbers.retain(|number| !self.has_key(checked, *number));
+        self.store_verified_keys(checked, keys);
+        numbers.retain(|number| self.has_key(checked, *number));
+        self.late_keys(checked).extend(numbers);
+    }
+
+    /// Returns the numbers of the keys to pass on. Keys of unknown origin are among them.
+    pub(crate) fn late_keys(&mut self, checked: &KeyHistory) -> &mut BTreeSet<u64> {
+        let recorded = self.progress.late_keys.take();
+        let stored = || (1..=checked.number()).filter(|number| self.has_key(checked, *number)).collect();
+        let numbers: BTreeSet<u64> = recorded.unwrap_or_else(stored);
+        self.progress.late_keys.insert(numbers)
+    }
+
+    /// Returns false if this device is known to have no keys to pass on.
+    pub(crate) fn may_have_late_keys(&self) -> bool {
+        self.progress.late_keys.as_ref().map_or(self.progress.shares > 0, |numbers| !numbers.is_empty())
     }
 
     /// Returns false if this device is known to have the keys of all verified rotations from number

@@ -18,6 +18,7 @@ mod import_messengers;
 mod invitations;
 mod keys;
 mod last_place;
+mod late_keys;
 mod long_rooms;
 mod lying;
 mod mentions;
