@@ -1,4 +1,5 @@
-//! Checks third-party dependencies against the rules in `deny.toml`, which cargo-deny also reads.
+//! Checks third-party dependencies against the rules in `deny.toml`, which cargo-deny also reads,
+//! and their required versions against the lock file.
 
 use spdx::{Expression, ParseMode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -122,10 +123,73 @@ pub fn foreign_sources(lock: &str) -> Vec<String> {
     others.iter().map(|source| format!("{source}: take dependencies from crates.io only")).collect()
 }
 
-/// Returns the numbers of the manifest lines that use the wildcard version `*`.
-#[must_use]
-pub fn any_version(manifest: &str) -> Vec<usize> {
-    let takes_any = |line: &str| line.split('#').next().is_some_and(|code| code.contains("= \"*\""));
-    let lines = manifest.lines().enumerate().filter(|(_, line)| takes_any(line));
-    lines.map(|(index, _)| index + 1).collect()
+/// The versions of each package in a lock file, which are the versions that the tests use.
+#[derive(Clone, Debug, Default)]
+pub struct LockedVersions(BTreeMap<String, Vec<String>>);
+
+impl LockedVersions {
+    /// Parses the contents of a `Cargo.lock`.
+    ///
+    /// # Errors
+    /// Fails if the text is not TOML.
+    pub fn read(lock: &str) -> Result<Self, String> {
+        let lock: Table = lock.parse().map_err(|error: toml::de::Error| error.to_string())?;
+        let mut versions = BTreeMap::<String, Vec<String>>::new();
+        for package in lock.get("package").and_then(Value::as_array).into_iter().flatten() {
+            let Some(name) = package.get("name").and_then(Value::as_str) else { continue };
+            let Some(version) = package.get("version").and_then(Value::as_str) else { continue };
+            // A requirement has no build metadata, such as `+spec-1.1.0`.
+            let version = version.split_once('+').map_or(version, |(version, _)| version);
+            versions.entry(name.to_owned()).or_default().push(version.to_owned());
+        }
+        Ok(Self(versions))
+    }
+
+    /// Describes each third-party dependency of a manifest that accepts an older version than the
+    /// locked one. An application has its own lock file, so only the manifest binds it.
+    #[must_use]
+    pub fn loose_requirements(&self, manifest: &str) -> Vec<String> {
+        let manifest = match manifest.parse::<Table>() {
+            Ok(manifest) => Value::Table(manifest),
+            Err(error) => return vec![error.to_string()],
+        };
+        let mut scopes = vec![&manifest];
+        scopes.extend(manifest.get("workspace"));
+        if let Some(targets) = manifest.get("target").and_then(Value::as_table) {
+            scopes.extend(targets.values());
+        }
+        let mut problems = Vec::new();
+        for scope in scopes {
+            for section in ["dependencies", "dev-dependencies", "build-dependencies"] {
+                for (key, dependency) in scope.get(section).and_then(Value::as_table).into_iter().flatten() {
+                    problems.extend(self.loose_requirement(key, dependency));
+                }
+            }
+        }
+        problems
+    }
+
+    fn loose_requirement(&self, key: &str, dependency: &Value) -> Option<String> {
+        // A dependency without a version inherits it from the workspace, or has a path.
+        let requirement = dependency.get("version").unwrap_or(dependency).as_str()?;
+        let lowest = requirement.trim_start_matches(['=', '^', '~']);
+        let name = dependency.get("package").and_then(Value::as_str).unwrap_or(key);
+        let Some(locked) = self.0.get(name) else {
+            let has_version = lowest.starts_with(|first: char| first.is_ascii_digit());
+            return (!has_version).then(|| format!("{key} accepts any version; name a version"));
+        };
+        if locked.iter().any(|version| version == lowest) {
+            return None;
+        }
+        // A lock file can have several major versions of a package.
+        let tested = locked.iter().max_by_key(|version| shared_numbers(version, lowest))?;
+        Some(format!(
+            "{key} requires \"{requirement}\", but the tests use the version in Cargo.lock; require \"{tested}\""
+        ))
+    }
+}
+
+/// Returns how many leading numbers two versions have in common.
+fn shared_numbers(one: &str, other: &str) -> usize {
+    one.split('.').zip(other.split('.')).take_while(|(one, other)| one == other).count()
 }

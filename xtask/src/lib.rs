@@ -51,7 +51,7 @@ pub use changes::Changes;
 pub use chat_boundary::{HiddenItems, internal_dependencies};
 pub use cli::main_with;
 pub use crate_graph::{Package, violations};
-pub use dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
+pub use dependencies::{Dependency, LockedVersions, Rules, foreign_sources, read_dependencies};
 pub use fault_catalogue::{
     CoveringTests, Fault, Faults, State, covering_tests_in, fault_coverage, read_faults,
 };

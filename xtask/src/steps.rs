@@ -113,7 +113,7 @@ pub(crate) const ALL: &[Step] = &[
     early("rules", "each rule is cited by the code, and each rule and scenario by a test", rules::run),
     early("faults", "each fault in testing/faults.txt has a test, or a reason why not", faults::run),
     early("tidy", "links, machine paths, leftover notes, dates, and the tiers of ignored tests", tidy::run),
-    early("versions", "the version is higher than that of every release", versions::run),
+    early("versions", "the version is new, and dependencies require their tested versions", versions::run),
     ci(README, "the README's test command passes", readme::run, &[]),
     ci(
         "tiny-bft",

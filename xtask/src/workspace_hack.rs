@@ -6,7 +6,7 @@ use crate::tree::Tree;
 use std::collections::BTreeSet;
 use std::fs;
 
-const MANIFEST: &str = "crates/support/workspace-hack/Cargo.toml";
+pub(crate) const MANIFEST: &str = "crates/support/workspace-hack/Cargo.toml";
 const MARKER: &str = "# `cargo xtask workspace-hack` generates the rest of this file.\n";
 /// If a macro crate were selected, `cargo tree` would list its libraries among the linked ones.
 const EVERYTHING: &[&str] = &["--workspace", "--exclude=workspace-hack", "--exclude=outvote-macros"];

@@ -2,7 +2,7 @@
 //! database is reachable, cargo-deny also checks for known vulnerabilities, using the same file. It
 //! takes minutes to build, so it is skipped on other hosts.
 
-use crate::dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
+use crate::dependencies::{Dependency, Rules, foreign_sources, read_dependencies};
 use crate::priority::use_idle_time;
 use crate::process::{cargo, command, output, run as run_program};
 use crate::report::Report;
@@ -47,10 +47,6 @@ pub(crate) fn run(tree: &Tree) -> Report {
         (Err(reason), _) | (_, Err(reason)) => report.failures.push(reason),
     }
     report.check(foreign_sources(&tree.read("Cargo.lock").unwrap_or_default()));
-    for path in tree.files().iter().filter(|path| path.ends_with("Cargo.toml")) {
-        let lines = any_version(&tree.read(path).unwrap_or_default());
-        report.check(lines.iter().map(|line| format!("{path}:{line}: name a version")).collect());
-    }
     report.add(advisories(tree));
     report
 }

@@ -1,8 +1,10 @@
-//! Checks that a version number names only one release, and that the workspace's crates require
-//! exactly each other's version.
+//! Checks that a version number names only one release, that the workspace's crates require exactly
+//! each other's version, and that every other dependency requires at least its tested version.
 
+use crate::dependencies::LockedVersions;
 use crate::report::Report;
 use crate::tree::Tree;
+use crate::workspace_hack;
 use std::collections::BTreeSet;
 
 /// Each directory below this one is named after the commit of a release.
@@ -19,7 +21,33 @@ pub(crate) fn run(tree: &Tree) -> Report {
     let notes = tree.read(UPGRADE_NOTES).unwrap_or_default();
     let mut report = Report::default();
     report.check(problems(&manifest, &notes, &releases));
+    report.check(loose_requirements(tree));
     report
+}
+
+/// Compares each manifest with the nearest lock file at or above its directory.
+#[must_use]
+pub fn loose_requirements(tree: &Tree) -> Vec<String> {
+    let files = tree.files();
+    let mut found = Vec::new();
+    let mut locks = Vec::new();
+    for path in &files {
+        let Some(directory) = path.strip_suffix("Cargo.lock") else { continue };
+        match LockedVersions::read(&tree.read(path).unwrap_or_default()) {
+            Ok(versions) => locks.push((directory, versions)),
+            Err(reason) => found.push(format!("{path}: {reason}")),
+        }
+    }
+    // The generated manifest only adds features, and no published crate depends on it.
+    let is_checked = |path: &str| path.ends_with("Cargo.toml") && path != workspace_hack::MANIFEST;
+    for path in files.iter().filter(|path| is_checked(path)) {
+        let above = locks.iter().filter(|lock| path.starts_with(lock.0));
+        let Some((_, versions)) = above.max_by_key(|lock| lock.0.len()) else { continue };
+        for problem in versions.loose_requirements(&tree.read(path).unwrap_or_default()) {
+            found.push(format!("{path}: {problem}"));
+        }
+    }
+    found
 }
 
 /// Compares the workspace's manifest with the table in the upgrade notes and the releases' commits.

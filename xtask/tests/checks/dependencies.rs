@@ -1,6 +1,7 @@
-//! Tests the checks of dependency licences, banned crates and package sources.
+//! Tests the checks of dependency licences, banned crates, package sources and required versions.
 
-use xtask::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
+use std::fs;
+use xtask::{Dependency, LockedVersions, Rules, Tree, foreign_sources, read_dependencies};
 
 const RULES: &str = r#"
 [licenses]
@@ -48,10 +49,58 @@ fn packages_come_from_crates_io() {
     assert_eq!(foreign_sources(&format!("{good}source = \"git+https://example.org/x#1\"\n")).len(), 1);
 }
 
+const LOCK: &str = r#"package = [
+    { name = "json", version = "1.0.158" },
+    { name = "random", version = "0.2.17" },
+    { name = "random", version = "0.4.4" },
+    { name = "toml", version = "1.2.3+spec-1.1.0" },
+]"#;
+
+fn loose(manifest: &str) -> Vec<String> {
+    LockedVersions::read(LOCK).expect("lock file").loose_requirements(manifest)
+}
+
 #[test]
-fn a_manifest_must_specify_versions() {
-    let text = "members = [\"crates/*\"]\n# \"*\"\na = \"1\"\nb = { version = \"*\" }\n";
-    assert_eq!(any_version(text), [4]);
+fn a_requirement_that_names_the_locked_version_is_accepted() {
+    let manifest = r#"
+        [dependencies]
+        json = "=1.0.158"
+        random = { version = "0.2.17" }
+        toml = "1.2.3"
+        inherited.workspace = true
+        own = { path = "../own" }
+        unlocked = "0.4"
+    "#;
+    assert_eq!(loose(manifest), Vec::<String>::new());
+}
+
+#[test]
+fn a_looser_requirement_is_reported_with_the_version_to_require() {
+    for (manifest, remedy) in [
+        (r#"dependencies.json = "1""#, r#"require "1.0.158""#),
+        (r#"dependencies.json = "*""#, r#"require "1.0.158""#),
+        (r#"workspace.dependencies.json = { version = "1.0.157" }"#, r#"require "1.0.158""#),
+        (r#"dev-dependencies.random = "0.2""#, r#"require "0.2.17""#),
+        (r#"build-dependencies.other = { package = "random", version = "0.4" }"#, r#"require "0.4.4""#),
+        (r#"target.'cfg(unix)'.dependencies.toml = "1.2""#, r#"require "1.2.3""#),
+        (r#"dependencies.unlocked = "*""#, "name a version"),
+    ] {
+        let found = loose(manifest);
+        assert!(found.len() == 1 && found[0].ends_with(remedy), "{manifest}: {found:?}");
+    }
+}
+
+#[test]
+fn a_manifest_is_compared_with_the_nearest_lock_file() {
+    let root = tempfile::tempdir().unwrap();
+    for directory in ["member", "separate"] {
+        fs::create_dir(root.path().join(directory)).unwrap();
+        fs::write(root.path().join(directory).join("Cargo.toml"), r#"dependencies.json = "1.0.9""#).unwrap();
+    }
+    fs::write(root.path().join("Cargo.lock"), LOCK).unwrap();
+    fs::write(root.path().join("separate/Cargo.lock"), LOCK.replace("1.0.158", "1.0.9")).unwrap();
+    let found = xtask::versions::loose_requirements(&Tree::at(root.path()));
+    assert!(found.len() == 1 && found[0].starts_with("member/Cargo.toml: json requires"), "{found:?}");
 }
 
 #[test]
