@@ -10,7 +10,8 @@ use outvote_transport::{Connector, Limits};
 use outvote_types::{Blob, ToClient, ToReplica, decode, encode};
 use outvote_util::clock::now_us;
 use outvote_util::words::format_duration;
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
 use std::sync::Once;
 use std::time::{Duration, Instant};
 
@@ -30,6 +31,12 @@ pub(super) fn response_to(frame: &[u8]) -> Option<Vec<u8>> {
     (frame == request(TokenKind::Meeting)).then(|| encode(&ToClient::Report { id: 0, json }))
 }
 
+/// The only field of the inviter's report that is parsed.
+#[derive(Deserialize)]
+struct ClockReport {
+    now_us: u64,
+}
+
 async fn read(connector: &Connector, token: &JoinToken) -> Option<ClockReading> {
     let (mut reader, mut writer) =
         connector.connect(&inviter_address(token), token.inviter, &Limits::default()).await.ok()?;
@@ -38,8 +45,8 @@ async fn read(connector: &Connector, token: &JoinToken) -> Option<ClockReading> 
     writer.send(&[request(token.kind)]).await.ok()?;
     loop {
         if let ToClient::Report { json, .. } = decode(&reader.next().await.ok()??).ok()? {
-            let report: Value = serde_json::from_slice(&json).ok()?;
-            return Some(ClockReading::new(report["now_us"].as_u64()?, asked_us, asked_at.elapsed()));
+            let report: ClockReport = serde_json::from_slice(&json).ok()?;
+            return Some(ClockReading::new(report.now_us, asked_us, asked_at.elapsed()));
         }
     }
 }

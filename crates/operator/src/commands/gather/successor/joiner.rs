@@ -26,7 +26,7 @@ use outvote_transport::{Connector, FrameReader, FrameWriter, Limits};
 use outvote_types::joining::JoinRefusal;
 use outvote_types::{Digest, PublicKey, Sequence, decode, encode};
 use outvote_util::shell::shell_word;
-use serde_json::Value;
+use serde::Deserialize;
 use std::time::{Duration, Instant};
 
 /// How long the inviter may take to say which cluster it runs.
@@ -319,12 +319,18 @@ async fn exchange(
     tokio::time::timeout(PAGE_TIMEOUT, asking).await.ok()?
 }
 
+/// The only field of the inviter's report that is parsed.
+#[derive(Deserialize)]
+struct DirectoryReport {
+    first_committee_file: String,
+}
+
 /// Returns the ID of the cluster that the inviter runs a replica of, if it runs one.
 async fn running_cluster(connector: &Connector, token: &JoinToken) -> Option<Digest> {
     let address = inviter_address(token);
     let asking =
         tokio::time::timeout(DIRECTORY_TIMEOUT, outvote_client::request_directory(connector, &address));
     let (_, report) = asking.await.ok()?.ok().filter(|(key, _)| *key == token.inviter)?;
-    let report: Value = serde_json::from_slice(&report).ok()?;
-    Some(CommitteeFile::parse(report["first_committee_file"].as_str()?).ok()?.committee.cluster_id())
+    let report: DirectoryReport = serde_json::from_slice(&report).ok()?;
+    Some(CommitteeFile::parse(&report.first_committee_file).ok()?.committee.cluster_id())
 }
