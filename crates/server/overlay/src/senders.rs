@@ -31,8 +31,8 @@ const TABLE_END: &str = "lookup";
 const ENTRY_END: &str = "RelayMappedAddr";
 
 const NOT_COUNTED: &str = "this program cannot count the senders that a relay names, so it restarts its NAT \
-     traversal every ten minutes to free their memory, and bans no lying relay. Build it with iroh 1.4.1 \
-     (`cargo update iroh --precise 1.4.1`)";
+     traversal every ten minutes to free their memory, and bans no lying relay. Build it with the version of iroh \
+     in Outvote's Cargo.lock (`cargo update iroh --precise VERSION`)";
 /// How long an endpoint lives if its table cannot be read.
 const UNCOUNTED_LIFETIME: Duration = Duration::from_secs(600);
 
