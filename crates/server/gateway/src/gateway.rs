@@ -25,6 +25,9 @@ const CHECKED_AT_ONCE: usize = 64;
 const FULL_DISK_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for a client's initial connection to the cluster.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a demo's first request waits for the remaining connections, and how often it looks.
+const DEMO_CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const DEMO_CONNECT_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Submits requests and queries to the whole cluster on behalf of browsers.
 #[derive(Clone)]
@@ -280,6 +283,9 @@ impl Inner {
                 None => builder.connect_timeout(CONNECT_TIMEOUT),
             };
             let mut client = builder.connect().await.map_err(|error| from_client(&error))?;
+            if new_session && committee.committee.demo {
+                let _ = tokio::time::timeout(DEMO_CONNECT_TIMEOUT, until_all_tried(&client)).await;
+            }
             if self.proves_member_key
                 && let Some(key) = consensus_key(self.handle.home())?
             {
@@ -294,6 +300,16 @@ impl Inner {
         };
         connected.sessions += usize::from(new_session);
         Ok(connected.client.clone())
+    }
+}
+
+/// Waits until each connection is established or has failed. A demo shows its liar's replies, and a
+/// replica replies only to a client that is connected.
+async fn until_all_tried(client: &Client) {
+    while let Ok(connections) = client.connections().await
+        && connections.iter().any(|connection| !connection.up && connection.last_error.is_none())
+    {
+        tokio::time::sleep(DEMO_CONNECT_INTERVAL).await;
     }
 }
 
