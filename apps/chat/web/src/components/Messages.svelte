@@ -281,6 +281,8 @@
   /** Marks all messages as skipped, including those that only the room list knows of. */
   function moveOn() {
     passed = skipped = steered = horizon(Math.max(room.entries.newest, (listed?.nextIndex ?? 0) - 1));
+    // The list may be in its place already, so that no scrolling follows.
+    idleTimer ??= setTimeout(rest, REST_MS);
   }
 
   export function toEnd(): Promise<void> {

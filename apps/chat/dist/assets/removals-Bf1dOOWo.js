@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-BsuXgYka.js";

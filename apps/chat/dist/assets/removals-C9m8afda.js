@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-D5BjZW28.js";
