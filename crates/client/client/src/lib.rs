@@ -23,6 +23,7 @@ mod driver;
 mod driver_links;
 mod driver_watches;
 mod expiries;
+mod external_signer;
 mod heartbeat;
 mod reachability;
 
@@ -49,6 +50,8 @@ pub use builder::ClientBuilder;
 pub use busy_warning::BUSY_REASON;
 pub use client::{Client, ConnectionState};
 pub use error::ClientError;
+#[doc(hidden)]
+pub use external_signer::ExternalSigner;
 #[doc(hidden)]
 pub use first_contact::{request_directory, request_epoch_proofs};
 pub use latest_committee::LatestCommittee;

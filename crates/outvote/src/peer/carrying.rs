@@ -6,13 +6,13 @@ use super::supervisor::State;
 use crate::unconfirmed::{Admission, Carrier, Policy, Refusal};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use outvote_client::{Client, Outcome};
-use outvote_crypto::{Sign, Verifier};
+use outvote_client::{Client, ExternalSigner, Outcome};
+use outvote_crypto::Verifier;
 use outvote_directory::ReplicaFile;
 use outvote_node::NodeHandle;
 use outvote_node::extension::{ClientCall, receive, receive_client_calls};
 use outvote_sdk::member_list::MemberList;
-use outvote_types::{PublicKey, Request, Signature, encode};
+use outvote_types::{PublicKey, Request, encode};
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -188,24 +188,12 @@ impl Policy for Members {
             sleep(ENROLMENT_INTERVAL).await;
         }
         let Some(client) = client else { return false };
-        let Ok(session) = client.open(Arc::new(AbsentAuthor(author)), Some(request.body.nonce)).await else {
+        let Ok(session) = client.open(Arc::new(ExternalSigner(author)), Some(request.body.nonce)).await
+        else {
             return false;
         };
         let finished = session.start_signed(request).finished().await;
         session.close();
         finished.is_ok_and(|finished| finished.outcome != Outcome::Pending)
-    }
-}
-
-/// Stands for the key of a request that is already signed. The client uses no blank signature.
-struct AbsentAuthor(PublicKey);
-
-impl Sign for AbsentAuthor {
-    fn sign(&self, _: &[u8; 65]) -> Signature {
-        Signature::default()
-    }
-
-    fn public_key(&self) -> PublicKey {
-        self.0
     }
 }

@@ -3,11 +3,13 @@
 
 use crate::error::{disk_full, from_client};
 use axum::http::StatusCode;
-use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, SessionKey, SubmitResult};
-use outvote_crypto::{Check, KeyFileError, KeyPair, Sign, Verifier, Verify};
+use outvote_client::{
+    Client, ClientConfig, ClientError, CommitteeFile, ExternalSigner, SessionKey, SubmitResult,
+};
+use outvote_crypto::{Check, KeyFileError, KeyPair, Verifier, Verify};
 use outvote_node::{ApiError, NodeDir, NodeError, NodeHandle, Status};
 use outvote_types::disk_budget::has_query;
-use outvote_types::{Domain, Nonce, PublicKey, Request, SequenceOffset, Signature};
+use outvote_types::{Domain, Nonce, PublicKey, Request, SequenceOffset};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -70,20 +72,6 @@ struct Inner {
 struct Connected {
     client: Client,
     sessions: usize,
-}
-
-/// A placeholder signer for a session whose requests are signed in a browser. It has only the
-/// public key, and is never asked to sign.
-struct ExternalSigner(PublicKey);
-
-impl Sign for ExternalSigner {
-    fn sign(&self, _: &[u8; 65]) -> Signature {
-        // Return a dummy signature, which no replica accepts.
-        Signature::default()
-    }
-    fn public_key(&self) -> PublicKey {
-        self.0
-    }
 }
 
 impl Gateway {
@@ -380,7 +368,7 @@ impl Drop for PendingGuard {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use outvote_crypto::{Ed25519, KeyPair};
+    use outvote_crypto::{Ed25519, KeyPair, Sign};
     use std::cell::Cell;
 
     #[test]

@@ -114,7 +114,7 @@ impl Outbox {
         }
         file.seek(SeekFrom::Start(start))?;
         if let Err(error) = file.write_all(&record).and_then(|()| outvote_util::fs::sync_all(&file)) {
-            // The caller is told that nothing was stored, so no later read may find the record.
+            // The error reports that nothing was stored, so no later read may find the record.
             let _ = file.set_len(start);
             return Err(error);
         }
